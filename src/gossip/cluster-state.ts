@@ -73,6 +73,14 @@ export interface LinkRecord {
   createdMs: Millis;
 }
 
+/** A MEET whose handshake has not completed on this node. See members/meetings.ts. */
+export interface Meeting {
+  id: NodeId | null; // null until the target of our own MEET has sent a PING
+  address: BusAddress;
+  triedAt: Millis; // when the latest handshake began
+  isDue: boolean; // another attempt should follow if that one fails
+}
+
 /** The state of a manual failover. See failover/manual-failover.ts. */
 export interface ManualFailover {
   endsAt: Millis;
@@ -157,6 +165,9 @@ export class ClusterState {
   readonly links = new Map<LinkId, LinkRecord>();
   /** Maps each node removed by CLUSTER FORGET to the time at which gossip may add it again. */
   readonly forgotten = new Map<NodeId, Millis>();
+  meetings: Meeting[] = [];
+  /** The time of the latest CLUSTER RESET. */
+  resetAt: Millis = NEVER;
 
   /** Null unless `durability quorum` is set. Its shard records then decide roles and slots. */
   durable: DurableState | null = null;

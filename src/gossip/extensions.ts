@@ -14,6 +14,7 @@ import { EXTENSION, FLAG, MESSAGE_FLAG } from './bus/packet-layout.js';
 import { readText } from './bus/record.js';
 import type { ClusterState } from './cluster-state.js';
 import { forgetNode } from './members/handshake.js';
+import { cancelMeeting } from './members/meetings.js';
 import { DETAILS, isAuxText, type NodeDetails, sameDetails } from './node-details.js';
 import type { Node } from './node-table.js';
 import type { StepContext } from './step.js';
@@ -108,7 +109,9 @@ function idIn(bytes: Uint8Array): string {
 
 function forgetByGossip(state: ClusterState, bytes: Uint8Array, sender: Node, ctx: StepContext): void {
   const node = state.table.get(idIn(bytes));
-  if (bytes.length < ID_BYTES + TTL_BYTES || node === null) return;
+  if (bytes.length < ID_BYTES + TTL_BYTES) return;
+  cancelMeeting(state, idIn(bytes), node?.address ?? null);
+  if (node === null) return;
   if (node === state.me || node === sender || node.id === state.me.primaryId) return;
   if (state.durable !== null && state.slotCount(node) > 0) return;
   state.forgotten.set(node.id, ctx.now + Number(viewOf(bytes).getBigUint64(ID_BYTES)) * 1000);

@@ -135,16 +135,14 @@ export function ping(state: ClusterState, node: Node, ctx: StepContext): void {
 
 /** Sends a PING or MEET as soon as a link is up, so that a node that has just reconnected does not time out. */
 export function sendFirstPacket(state: ClusterState, node: Node, ctx: StepContext): void {
-  const isMeeting = node.inHandshake && node.repeatsMeet; // an earlier MEET may have been lost with its link
-  if (node.meetPending || isMeeting) meet(state, node, ctx);
-  else ping(state, node, ctx);
-}
-
-export function meet(state: ClusterState, node: Node, ctx: StepContext): void {
+  if (node.handshakeCause !== 'command') return ping(state, node, ctx);
+  const isRepeated = !node.meetPending; // the first MEET may have been lost with its link
   node.meetPending = false;
   node.unanswered++;
   node.pingCount++;
-  sendTo(state, [node], heartbeat(state, 'MEET', node, ctx), ctx);
+  const meet = heartbeat(state, 'MEET', node, ctx);
+  if (isRepeated) meet.sender.messageFlags |= MESSAGE_FLAG.repeated;
+  sendTo(state, [node], meet, ctx);
 }
 
 export function replyPong(state: ClusterState, link: LinkRecord, sender: Node | Capabilities, ctx: StepContext): void {

@@ -48,6 +48,9 @@ export interface BusAddress {
 export type Role = 'primary' | 'replica' | 'unknown';
 export type Health = 'ok' | 'suspected' | 'failed';
 
+/** What began a handshake: our CLUSTER MEET, the node's MEET packet, or the timeout of an earlier handshake. */
+export type HandshakeCause = 'command' | 'packet' | 'resumed';
+
 export interface Node {
   id: NodeId; // temporary until the handshake completes
   address: BusAddress;
@@ -65,7 +68,7 @@ export interface Node {
   seesPrimaryFailed: boolean; // the node's last packet had the `primaryFailed` flag
   inHandshake: boolean;
   meetPending: boolean; // the first packet must be a MEET, so that the node adds us
-  repeatsMeet: boolean; // the node may not know us, so we repeat MEET until the node connects back
+  handshakeCause: HandshakeCause | null; // null unless the node is in handshake
   noAddress: boolean; // a different node replied at this node's address
   noFailover: boolean; // the node never starts an automatic failover
   canBeOrphaned: boolean; // may receive a migrating replica (Redis' MIGRATE_TO flag)
@@ -84,7 +87,6 @@ export interface Node {
   votedAt: Millis; // when we last voted for a replica of this primary
   votedFor: NodeId | null; // that replica
   orphanedAt: Millis; // when this primary became orphaned, or NEVER
-  noInboundLinkSince: Millis; // start of the period in which the node replies but has no inbound link
   link: LinkId | null; // outbound; may still be connecting
   linkCreatedAt: Millis;
   unanswered: number; // pings on the current outbound link that have no PONG yet
@@ -92,7 +94,6 @@ export interface Node {
   answeredPing: number; // the number of the latest ping that has a PONG
   pingCountAtImport: number; // `pingCount` at the latest CLUSTER SETSLOT IMPORTING from this node
   inboundLink: LinkId | null;
-  inboundCreatedAt: Millis;
   readonly failReports: Map<NodeId, Millis>;
 }
 
@@ -242,7 +243,7 @@ export function newNode(id: NodeId, address: BusAddress, createdAt: Millis): Nod
     seesPrimaryFailed: false,
     inHandshake: false,
     meetPending: false,
-    repeatsMeet: false,
+    handshakeCause: null,
     noAddress: false,
     noFailover: false,
     canBeOrphaned: false,
@@ -260,7 +261,6 @@ export function newNode(id: NodeId, address: BusAddress, createdAt: Millis): Nod
     votedAt: NEVER,
     votedFor: null,
     orphanedAt: NEVER,
-    noInboundLinkSince: NEVER,
     link: null,
     linkCreatedAt: NEVER,
     unanswered: 0,
@@ -268,7 +268,6 @@ export function newNode(id: NodeId, address: BusAddress, createdAt: Millis): Nod
     answeredPing: 0,
     pingCountAtImport: 0,
     inboundLink: null,
-    inboundCreatedAt: NEVER,
     failReports: new Map(),
   };
 }

@@ -37,6 +37,7 @@ import {
   addFromGossip,
 } from './members/handshake.js';
 import { closeLink, attachInboundLink, findInboundLink } from './members/links.js';
+import { isOverruledMeet, onStrangerPing, recordMeeting } from './members/meetings.js';
 import { followPrimary, onRoleChange } from './members/roles.js';
 import { followGrandPrimary } from './members/sub-replica.js';
 import type { BusAddress, Node } from './node-table.js';
@@ -68,7 +69,7 @@ export function processHeader(
   ctx: StepContext,
 ): void {
   attachInboundLink(state, link, sender, ctx);
-  if (state.rules.repeatsMeet && sender.inboundLink === null) findInboundLink(state, sender, ctx);
+  if (state.rules.findsInboundLinks && sender.inboundLink === null) findInboundLink(state, sender, ctx);
   if (packet.body.kind === 'gossip') Object.assign(sender, capabilitiesIn(packet.sender));
   if ((packet.sender.messageFlags & MESSAGE_FLAG.readsLight) !== 0) link.readsLight = true;
   sender.heardAt = ctx.now;
@@ -91,12 +92,10 @@ export function processHeartbeat(
   sender: Node | null,
   ctx: StepContext,
 ): void {
+  if (packet.type === 'MEET' && !sender && isOverruledMeet(state, packet.sender, ctx)) return;
   if (packet.type !== 'PONG') {
     learnMyAddress(state, packet, link, ctx);
-    if (packet.type === 'MEET' && !sender && packet.sender.senderId !== state.me.id) {
-      acceptMeet(state, packet, link, ctx);
-      for (const entry of packet.body.entries) addIfUnknown(state, entry, ctx);
-    }
+    if (!sender && packet.sender.senderId !== state.me.id) processUnknownSender(state, packet, link, ctx);
     replyPong(state, link, sender ?? capabilitiesIn(packet.sender), ctx);
   }
   if (!link.inbound && !processOnOutboundLink(state, packet, link, sender, ctx)) return;
@@ -104,6 +103,14 @@ export function processHeartbeat(
   if (isNew) processHeader(state, link.node!, packet, link, ctx);
   const member = isNew ? link.node : sender;
   if (member && !isStale(state, member, packet.sender, ctx)) processKnownSender(state, packet, link, member, ctx);
+}
+
+function processUnknownSender(state: ClusterState, packet: Heartbeat, link: LinkRecord, ctx: StepContext): void {
+  const address = statedAddress(packet, link);
+  if (packet.type !== 'MEET') return onStrangerPing(state, packet.sender.senderId, address);
+  acceptMeet(state, address, ctx);
+  recordMeeting(state, packet.sender.senderId, address, ctx.now);
+  for (const entry of packet.body.entries) if (!state.table.get(entry.nodeId)) addFromGossip(state, entry, ctx);
 }
 
 /**
@@ -230,13 +237,6 @@ function moveTo(state: ClusterState, node: Node, address: BusAddress, ctx: StepC
 }
 
 // ── gossip ──────────────────────────────────────────────────────────────────
-function addIfUnknown(state: ClusterState, entry: GossipEntry, ctx: StepContext): void {
-  if (state.table.get(entry.nodeId)) return;
-  const node = addFromGossip(state, entry, ctx);
-  // If the handshake with the sender of the MEET fails, no other node tells this one about us.
-  if (node !== null && state.rules.repeatsMeet) node.repeatsMeet = true;
-}
-
 function processGossipEntry(state: ClusterState, node: Node, entry: GossipEntry, sender: Node, ctx: StepContext): void {
   if (node === state.me) return;
   node.isReportedPromoted = node.role === 'replica' && (entry.flags & FLAG.primary) !== 0;

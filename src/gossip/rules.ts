@@ -37,8 +37,10 @@ const DIFFERENCES = {
   subReplicaChecksShard:    [false, true],
   /** A replica's outdated heartbeat gets an UPDATE. Otherwise only its vote request does. */
   correctsReplicaClaims:    [true,  false],
-  /** MEET is repeated for a node that may not know this node yet. */
-  repeatsMeet:              [false, true],
+  /** A handshake is resumed even if it has timed out on both sides. */
+  resumesBothSides:         [false, true],
+  /** An inbound link is attributed to a node as soon as that node is known. */
+  findsInboundLinks:        [false, true],
   /** At startup, wrong shard IDs in nodes.conf are corrected. */
   repairsNodesConf:         [false, true],
 

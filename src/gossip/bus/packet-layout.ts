@@ -167,10 +167,17 @@ export const FLAG = {
 } as const;
 
 /**
- * Bits of `messageFlags`. Only sextet has `readsLight` (light-packet.ts) and `durable`, which it sets under `durability
- * quorum`. Redis and Valkey ignore both.
+ * Bits of `messageFlags`. Only sextet has `repeated` (members/meetings.ts), `readsLight` (light-packet.ts) and
+ * `durable`, which it sets under `durability quorum`. Redis and Valkey ignore them.
  */
-export const MESSAGE_FLAG = { paused: 1, forceAck: 2, extensions: 4, readsLight: 64, durable: 128 } as const;
+export const MESSAGE_FLAG = {
+  paused: 1,
+  forceAck: 2,
+  extensions: 4,
+  repeated: 32,
+  readsLight: 64,
+  durable: 128,
+} as const;
 
 /** Values of `clusterState`. */
 export const STATE = { ok: 0, fail: 1 } as const;

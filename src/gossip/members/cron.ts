@@ -10,30 +10,28 @@
  */
 
 import type { ClusterState } from '../cluster-state.js';
-import { meet, ping } from '../heartbeat.js';
+import { ping } from '../heartbeat.js';
 import type { Node } from '../node-table.js';
 import { NEVER } from '../node-table.js';
 import type { StepContext } from '../step.js';
 import { failIfLost, silenceOf, markPfail } from './failure.js';
-import { forgetNode, MIN_HANDSHAKE_MS } from './handshake.js';
+import { forgetNode, handshakeLimitMs } from './handshake.js';
 import { closeLink, connect } from './links.js';
+import { resumeMeetings } from './meetings.js';
 
 const TICKS_PER_RANDOM_PING = 10;
 const RANDOM_PING_SAMPLE = 5;
 
 export function clusterCron(state: ClusterState, ctx: StepContext): void {
-  const handshakeLimitMs = Math.max(state.options.nodeTimeoutMs, MIN_HANDSHAKE_MS);
+  resumeMeetings(state, ctx);
   for (const node of state.table.others()) {
-    if (node.inHandshake && ctx.now - node.createdAt > handshakeLimitMs) forgetNode(state, node, ctx);
+    if (node.inHandshake && ctx.now - node.createdAt > handshakeLimitMs(state)) forgetNode(state, node, ctx);
     else if (!state.options.skipsReconnects) connect(state, node, ctx);
   }
   if (state.tickCount % TICKS_PER_RANDOM_PING === 0 && !state.options.skipsRandomPings) pingRandomNode(state, ctx);
   for (const node of state.table.members()) if (node.noAddress) failIfLost(state, node, ctx);
   const members = state.table.members().filter((node) => !node.noAddress);
-  for (const node of members) {
-    if (node.repeatsMeet) retryMeet(state, node, handshakeLimitMs, ctx);
-    checkNode(state, node, ctx);
-  }
+  for (const node of members) checkNode(state, node, ctx);
   const silent = members.filter((node) => silenceOf(node, ctx.now) > state.options.nodeTimeoutMs);
   markPfail(state, silent, ctx);
 }
@@ -49,23 +47,6 @@ function pingRandomNode(state: ClusterState, ctx: StepContext): void {
   if (chosen === null) return;
   ctx.log('debug', `Pinging node ${chosen.id}`);
   ping(state, chosen, ctx);
-}
-
-/**
- * Resends MEET to a node that replies to pings but has not connected back to us. Such a node either missed our MEET or
- * timed out its side of the handshake. Retries end once an inbound link has outlasted the handshake timeout,
- * so that they do not undo a later CLUSTER FORGET.
- */
-function retryMeet(state: ClusterState, node: Node, handshakeLimitMs: number, ctx: StepContext): void {
-  const isUp = node.link !== null && state.links.get(node.link)?.up === true;
-  const answers = isUp && silenceOf(node, ctx.now) <= state.options.nodeTimeoutMs / 2;
-  if (node.inboundLink !== null && ctx.now - node.inboundCreatedAt > handshakeLimitMs * 2) node.repeatsMeet = false;
-  if (node.inboundLink !== null || !answers) node.noInboundLinkSince = NEVER;
-  else if (node.noInboundLinkSince === NEVER) node.noInboundLinkSince = ctx.now;
-  if (node.noInboundLinkSince === NEVER || ctx.now - node.noInboundLinkSince <= handshakeLimitMs) return;
-  node.noInboundLinkSince = ctx.now;
-  ctx.log('notice', `Node ${node.id} has not connected back, so it gets another MEET`);
-  meet(state, node, ctx);
 }
 
 function checkNode(state: ClusterState, node: Node, ctx: StepContext): void {

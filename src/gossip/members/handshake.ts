@@ -12,7 +12,7 @@
  */
 
 import { type ClusterState, type LinkRecord, randomId } from '../cluster-state.js';
-import type { BusAddress, Node } from '../node-table.js';
+import type { BusAddress, HandshakeCause, Node } from '../node-table.js';
 import { newNode, roleOf } from '../node-table.js';
 import type { GossipEntry, Packet } from '../bus/packet-codec.js';
 import { FLAG } from '../bus/packet-layout.js';
@@ -20,29 +20,41 @@ import type { StepContext } from '../step.js';
 import { closeLinksOf } from './links.js';
 
 /** The minimum handshake timeout, used when the node timeout is shorter. */
-export const MIN_HANDSHAKE_MS = 1000;
+const MIN_HANDSHAKE_MS = 1000;
+
+export function handshakeLimitMs(state: ClusterState): number {
+  return Math.max(state.options.nodeTimeoutMs, MIN_HANDSHAKE_MS);
+}
+
+export function handshakeWith(state: ClusterState, address: BusAddress): Node | undefined {
+  return state.table.all().find((node) => node.inHandshake && sameAddress(node.address, address));
+}
+
+export function addHandshake(state: ClusterState, address: BusAddress, cause: HandshakeCause, ctx: StepContext): void {
+  const node = state.table.add(newNode(randomId(state.random), address, ctx.now));
+  node.inHandshake = true;
+  node.handshakeCause = cause;
+  node.meetPending = cause === 'command';
+}
 
 /** Starts a handshake for CLUSTER MEET, unless one with that address is already in progress. */
 export function startHandshake(state: ClusterState, address: BusAddress, ctx: StepContext): void {
-  const known = state.table.all().some((node) => node.inHandshake && sameAddress(node.address, address));
-  if (known) return;
-  const node = newNode(randomId(state.random), address, ctx.now);
-  node.inHandshake = node.meetPending = node.repeatsMeet = true;
-  state.table.add(node);
+  const open = handshakeWith(state, address);
+  if (open !== undefined && open.handshakeCause !== 'resumed') return;
+  if (open !== undefined) forgetNode(state, open, ctx); // it sends no MEET
+  addHandshake(state, address, 'command', ctx);
 }
 
 /** Starts a handshake with the sender of a MEET. The sender is trusted because an operator told it to meet us. */
-export function acceptMeet(state: ClusterState, packet: Packet, link: LinkRecord, ctx: StepContext): void {
-  const address = statedAddress(packet, link);
-  const known = state.table.all().some((node) => node.inHandshake && sameAddress(node.address, address));
-  if (known || address.ip === '') return; // a repeated MEET needs no second entry
-  state.table.add(newNode(randomId(state.random), address, ctx.now)).inHandshake = true;
+export function acceptMeet(state: ClusterState, address: BusAddress, ctx: StepContext): void {
+  if (handshakeWith(state, address) || address.ip === '') return; // a repeated MEET needs no second entry
+  addHandshake(state, address, 'packet', ctx);
   ctx.save('a handshake began');
 }
 
 /**
  * Replaces a node's temporary ID with the real ID from its first reply. Returns false if the real ID is already known,
- * in which case the caller removes the duplicate node.
+ * or if a resumed handshake was cancelled or has reached another node. The caller then removes the node.
  */
 export function completeHandshake(state: ClusterState, node: Node, packet: Packet, ctx: StepContext): boolean {
   const { senderId, flags } = packet.sender;
@@ -50,11 +62,12 @@ export function completeHandshake(state: ClusterState, node: Node, packet: Packe
     ctx.log('verbose', `The handshake reached ${senderId}, which is already a member.`);
     return false;
   }
+  if (node.handshakeCause === 'resumed' && !state.meetings.some(({ id }) => id === senderId)) return false;
   ctx.log('debug', `The node with the temporary ID ${node.id} is ${senderId}`);
   state.table.rename(node, senderId);
   ctx.log('debug', `Node ${node.id} is now a member.`);
   node.inHandshake = false;
-  if (state.rules.repeatsMeet) node.repeatsMeet = true; // its side of the handshake may have timed out
+  node.handshakeCause = null;
   node.role = roleOf(flags);
   ctx.save('a handshake completed');
   return true;
@@ -86,7 +99,7 @@ export function forgetNode(state: ClusterState, node: Node, ctx: StepContext): v
   state.healthIsStale = true;
 }
 
-function isForgotten(state: ClusterState, id: string, ctx: StepContext): boolean {
+export function isForgotten(state: ClusterState, id: string, ctx: StepContext): boolean {
   for (const [name, until] of state.forgotten) if (ctx.now > until) state.forgotten.delete(name);
   return state.forgotten.has(id);
 }

@@ -44,12 +44,11 @@ export function attachInboundLink(state: ClusterState, link: LinkRecord, sender:
   link.node = sender;
   link.createdMs = ctx.toWallTime(ctx.now);
   sender.inboundLink = link.id;
-  sender.inboundCreatedAt = ctx.now;
 }
 
 /**
  * Finds the inbound link on which a node spoke before it was known. Gossip can postpone its next packet on that link
- * for many node timeouts, and until then it would look like a node that has not connected back.
+ * for many node timeouts, and until then CLUSTER LINKS would omit the link.
  */
 export function findInboundLink(state: ClusterState, node: Node, ctx: StepContext): void {
   const link = [...state.links.values()].findLast((each) => each.inbound && !each.node && each.senderId === node.id);

@@ -12,6 +12,7 @@ import { bumpEpochWithoutConsensus, takeNextEpoch } from '../epochs.js';
 import { advanceElection, replacePrimary } from '../failover/candidate.js';
 import { beginManualFailover, endManualFailover } from '../failover/manual-failover.js';
 import { forgetNode, startHandshake } from '../members/handshake.js';
+import { cancelMeeting, recordMeeting } from '../members/meetings.js';
 import { becomeReplicaOf } from '../members/roles.js';
 import { sendPongs } from '../heartbeat.js';
 import { NEVER } from '../node-table.js';
@@ -33,12 +34,15 @@ export function meet(
   if (state.rules.meetChecksPorts && !(isPort(port) && isPort(busPort)))
     return refuse({ why: 'bad-port', isBus: isPort(port) });
   if (normal === null || !isPort(port) || !isPort(busPort)) return refuse({ why: 'bad-address', ...given });
-  startHandshake(state, { ip: normal, port, busPort, plainPort: 0 }, ctx);
+  const address = { ip: normal, port, busPort, plainPort: 0 };
+  startHandshake(state, address, ctx);
+  recordMeeting(state, null, address, ctx.now);
   return ACCEPTED;
 }
 
 export function forget(state: ClusterState, nodeId: string, ctx: StepContext): AdminReply {
   const node = state.table.get(nodeId);
+  cancelMeeting(state, nodeId, node?.address ?? null); // also if the reply is an error: the node must not join later
   // Gossip may have been faster than the tool that sends FORGET to every node.
   if (!node && state.profile.shardIds && (state.forgotten.get(nodeId) ?? NEVER) >= ctx.now) return ACCEPTED;
   if (!node) return refuse({ why: 'node-unknown', nodeId });
@@ -113,6 +117,8 @@ export function reset(state: ClusterState, hard: boolean, holdsKeys: boolean, ct
   becomeEmptyPrimary(state, ctx);
   state.unassignSlots(me);
   for (const node of state.table.others()) forgetNode(state, node, ctx);
+  state.meetings = [];
+  state.resetAt = ctx.now;
   if (hard) resetIdentity(state, ctx);
   state.healthIsStale = true;
   ctx.saveAndConfirm('this node was reset');

@@ -83,15 +83,6 @@ describe.each(FEW_SEEDS)('seed %i', (seed) => {
     expect(traceOf(sim)).not.toContain('Cluster state changed: fail');
   });
 
-  test('a node repeats the MEET to a sender that has dropped its side of the handshake', () => {
-    const sim = new GossipSim(seed, { nodeTimeoutMs: NODE_TIMEOUT });
-    for (const port of [7001, 7002]) sim.addNode(port, { profile: PROFILES['valkey-9'] });
-    sim.meet(7001, 7002);
-    expect(sim.runUntil(() => sim.view(7002).nodes.length === 2, NODE_TIMEOUT)).toBe(true);
-    accept(sim.admin(7001, { name: 'RESET', hard: false, holdsKeys: false })); // drops 7002, as a timeout does
-    expect(sim.runUntil(() => knows(sim, 7001, 2) && knows(sim, 7002, 2), 4 * NODE_TIMEOUT)).toBe(true);
-  });
-
   test('primaries without slots do not count towards the quorum for FAIL', () => {
     const sim = start(seed, []);
     sim.kill(7001);

@@ -124,19 +124,6 @@ test.each(FEW_SEEDS)(
   },
 );
 
-test.each(FEW_SEEDS)(
-  'seed %i: MEET is sent again to a node that replies to pings but does not know the sender',
-  (seed) => {
-    const sim = sixNodes(seed);
-    sim.addNode(7009);
-    sim.meet(7001, 7009);
-    expect(sim.runUntil(() => knows(sim, 7001, 7), 3000)).toBe(true);
-    accept(sim.admin(7009, { name: 'RESET', hard: false, holdsKeys: false })); // as if its handshake had timed out
-    expect(sim.runUntil(() => knows(sim, 7009, 7), 15_000)).toBe(true);
-    expect(traceOf(sim)).toContain('7001  Node ‹7009› has not connected back, so it gets another MEET');
-  },
-);
-
 test('a forgotten-node extension that names its own sender is ignored (valkey #4675)', () => {
   const sim = threePrimaries(4);
   const forgottenNode = {

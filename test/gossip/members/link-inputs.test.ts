@@ -1,5 +1,6 @@
 /** What a node does when its links break and return: during a handshake, a check of its primary, or a stall. */
 import { describe, expect, test } from 'vitest';
+import { MESSAGE_FLAG } from '../../../src/gossip/bus/packet-layout.js';
 import { NEVER } from '../../../src/gossip/node-table.js';
 import { NOW, receive, runningView, TIMEOUT } from '../stage/one-view.js';
 
@@ -78,28 +79,18 @@ describe('a handshake', () => {
     expect(isOpen).toEqual([true, false]);
   });
 
-  test('repeats a MEET that may have been lost with its link', () => {
+  test('repeats a MEET that may have been lost with its link, and marks it', () => {
     const view = runningView('a');
     view.handle(MEET);
     const types = [1, 2].map(() => {
       const { link } = view.handle(TICK).find('Connect');
       const { packet } = view.handle({ kind: 'LinkUp', link }).find('Send');
       view.handle({ kind: 'LinkDown', link, reason: 'closed' });
-      return packet.type;
+      return [packet.type, packet.sender.messageFlags];
     });
-    expect(types).toEqual(['MEET', 'MEET']);
-  });
-
-  const wait = (ms) => (view) => tickAfter(view, ms);
-  const pingAgain = (view) => receive(view, 'PING', 'b', { link: view.b.inboundLink });
-  test.each([
-    ['has never connected back', [], ['b']],
-    ['has connected back', [ping('b')], undefined],
-    ['gave up its own handshake', [ping('b'), wait(TIMEOUT), breakInboundLink], ['b']],
-    ['has since forgotten this node', [ping('b'), wait(2 * TIMEOUT), pingAgain, wait(1), breakInboundLink], undefined],
-  ])('that has ended decides on another MEET for a node that %s', (_, events, receivers) => {
-    const view = runningView('a').change({ b: { repeatsMeet: true } });
-    for (const event of [...events, pong('b'), send(TICK)]) event(view);
-    expect(tickAfter(view, TIMEOUT + 1).sent.MEET).toEqual(receivers);
+    expect(types).toEqual([
+      ['MEET', 0],
+      ['MEET', MESSAGE_FLAG.repeated],
+    ]);
   });
 });
