@@ -45,6 +45,7 @@ export const FEATURES = [
   'follower',
   'mixed-migration',
   'storm',
+  'young-cluster',
 ];
 
 const OPTIONS = {

@@ -102,7 +102,7 @@ describe('sim', () => {
     ['--sentinel --copy',                      '--sentinel and --copy cannot be used together'],
     ['--sentinel --nodes 6',                   '--nodes cannot be used with --sentinel'],
     ['--copy --with users',                    '--with cannot be used with --copy'],
-    ['--with users,lua',                       'unknown feature "lua"; the features are durability, proxy, search, scripts, expiry, users, newcomer, follower, mixed-migration, storm'],
+    ['--with users,lua',                       'unknown feature "lua"; the features are durability, proxy, search, scripts, expiry, users, newcomer, follower, mixed-migration, storm, young-cluster'],
     ['--seed 3 --jobs 2',                      '--seed and --jobs cannot be used together'],
     ['--seed 3 --from 1',                      '--seed and --from cannot be used together'],
     ['--seed 1 --seeds 3',                     '--seed and --seeds cannot be used together'],

@@ -14,6 +14,7 @@ import { ExpiryWorkload } from '../workloads/expiry.js';
 import { Newcomer } from '../workloads/newcomer.js';
 import { TransferWorkload } from '../workloads/transfers.js';
 import { RestrictedUsers } from '../workloads/users.js';
+import { YoungCluster } from '../workloads/young-cluster.js';
 import { AsynchronousCluster } from './asynchronous.js';
 import type { ClusterUnderTest, Workload } from './workload.js';
 
@@ -32,6 +33,9 @@ const WORKLOADS: readonly WorkloadRow[] = [
   ['users',    0.20, RestrictedUsers],
   ['newcomer', 0.20, Newcomer],
 ];
+
+/** Its share comes last, so that the other features keep their draws. */
+const YOUNG_CLUSTER: WorkloadRow = ['young-cluster', 0.2, YoungCluster];
 
 /** This feature changes the operator of an asynchronous cluster, and only in a profile with atomic migration. */
 const MIXED_MIGRATION_SHARE = 0.25;
@@ -57,6 +61,7 @@ const LABELS = {
   vanished: 'keys seen expired or evicted',
   denied: 'commands denied',
   joined: 'nodes that joined after a reset',
+  removals: 'RESET and FORGET in young clusters',
   followed: 'keys compared with a follower',
 };
 
@@ -85,9 +90,10 @@ export function clusterSimulation(
       ...Object.fromEntries(rows),
       'mixed-migration': MIXED_MIGRATION_SHARE,
       storm: 0,
+      ...Object.fromEntries([YOUNG_CLUSTER]),
       ...shares,
     },
-    play: (run) => play(run, rows),
+    play: (run) => play(run, [...rows, YOUNG_CLUSTER]),
   };
 }
 

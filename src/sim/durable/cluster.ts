@@ -8,6 +8,7 @@ import { slotOfKey } from '../../proxy/routing/keys.js';
 import { type ClusterPhases, repeat } from '../cluster/workload.js';
 import type { Fault } from '../faults/fault.js';
 import type { FaultContext } from '../faults/plan.js';
+import { RemovalWatcher } from '../invariants/removals.js';
 import { StallWatcher } from '../invariants/stalls.js';
 import { Random } from '../random.js';
 import type { Counts, Run, Steps } from '../seeded/runner.js';
@@ -63,7 +64,7 @@ export class DurableCluster implements ClusterPhases {
     );
     this.faults = new DurableFaults(run, this.observer, setting);
     this.recovery = new Recovery(sim, this.observer, this.histories);
-    sim.watchers.push(new StallWatcher(sim, NODE_TIMEOUT_MS));
+    sim.watchers.push(new StallWatcher(sim, NODE_TIMEOUT_MS), new RemovalWatcher(sim));
   }
 
   get counts(): Counts {

@@ -27,6 +27,7 @@ import {
 import { PersistenceWatcher } from './files.js';
 import { HandoffWatcher } from './handoffs.js';
 import { SmallLoadWatcher } from './loading.js';
+import { RemovalWatcher } from './removals.js';
 import { ServingWatcher } from './serving.js';
 import { StallWatcher } from './stalls.js';
 import { NodeIdWatcher } from './steady-state.js';
@@ -77,6 +78,6 @@ export function watchInvariants(
   sim.watchers.push(new NodeIdWatcher(sim), new LostSlotsWatcher(sim), new PartialResyncWatcher(sim));
   sim.watchers.push(new SyncSourceWatcher(sim), new BypassedOwnerWatcher(ledger, migrator));
   sim.watchers.push(new SkippedWriteWatcher(sim), new HandoffWatcher(sim, ledger), new SmallLoadWatcher(sim));
-  sim.watchers.push(new StallWatcher(sim, options.nodeTimeoutMs));
+  sim.watchers.push(new StallWatcher(sim, options.nodeTimeoutMs), new RemovalWatcher(sim));
   return data;
 }

@@ -7,7 +7,7 @@ import { type CoreStep, packetOf } from './core-step.js';
 
 const REPORT_VALIDITY = 2; // in multiples of the node timeout
 const FAIL_UNDO = 2; // in multiples of the node timeout
-const BAN_MS = 60_000;
+export const BAN_MS = 60_000;
 
 /**
  * Invariant 15: a packet from an unknown node changes nothing, unless it is a MEET or the reply to a handshake that the
