@@ -284,6 +284,8 @@ const DIFFERENCES = {
   slotMigration:               [null,          'valkey',       'redis'],
   /** A replica serves a transaction whose only routed commands use shard channels. */
   shardChannelsInExec:         [false,         true,           true],
+  /** A replica that is promoted or reset ends its shard subscriptions. */
+  promotionUnsubscribes:       [false,         true,           true],
   /** A cluster node that becomes a replica redirects the clients that are blocked on keys, instead of closing them. */
   redirectsBlockedClients:     [false,         true,           false],
   /** CLUSTER SLOT-STATS reports `memory-bytes`. */

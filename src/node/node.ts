@@ -487,7 +487,9 @@ export class Node extends RespServer<Client, Handler> implements ClientOwner, Cl
   override get shard(): ShardView | null {
     const cluster = this.membership?.cluster;
     if (cluster === undefined) return null;
-    return { ownerOf: (slot) => cluster.slots.ownerOf(slot), shardPrimaryId: cluster.shardPrimaryId };
+    const { myId, shardPrimaryId } = cluster;
+    const { promotionUnsubscribes } = this.profile;
+    return { ownerOf: (slot) => cluster.slots.ownerOf(slot), myId, shardPrimaryId, promotionUnsubscribes };
   }
 
   stalled(): void {

@@ -15,6 +15,7 @@ export const TESTS = [
   'server/banner',
   'embed/help',
   'node/profiles/',
+  'node/pubsub/cluster',
   'commands/data-types',
   'modules/json/fpha',
   'commands/streams/newer-profiles',

@@ -12,8 +12,8 @@ const SLOT_RANGES = [
   ['10923', '16383'],
 ] as const;
 
-export function sixNodes(seed: number): TestNetwork {
-  const sim = new TestNetwork(6, seed, 'cluster-node-timeout 2000');
+export function sixNodes(seed: number, ...conf: readonly string[]): TestNetwork {
+  const sim = new TestNetwork(6, seed, 'cluster-node-timeout 2000', ...conf);
   for (let i = 1; i < 6; i++) expect(sim.node(0).run('CLUSTER', 'MEET', '127.0.0.1', `${7000 + i}`)).toBe('+OK\r\n');
   SLOT_RANGES.forEach(([first, last], i) => {
     expect(sim.node(i).run('CLUSTER', 'ADDSLOTSRANGE', first, last)).toBe('+OK\r\n');

@@ -109,14 +109,6 @@ describe('when the slot of a shard channel moves to another node', () => {
     expect(clients.map(messagesOf)).toEqual([GONE, []]);
   });
 
-  test('a failover unsubscribes all clients in the shard, as in Redis 7.0.15', () => {
-    const clients = subscribers();
-    sim.node(5).run('CLUSTER', 'FAILOVER', 'TAKEOVER');
-    sim.advance(3000);
-    expect(clients.map(messagesOf)).toEqual([GONE, GONE]);
-    expect(clientAfter(sim.node(5), 'SSUBSCRIBE', CHANNEL).run('PING')).toContain('pong');
-  });
-
   test('a replica that switches to another primary unsubscribes its clients', () => {
     const [, atReplica] = subscribers();
     sim.node(5).run('CLUSTER', 'REPLICATE', sim.node(0).text('CLUSTER', 'MYID'));
@@ -158,5 +150,46 @@ describe('when the slot of a shard channel moves to another node', () => {
     expect(messagesOf(subscriber)).toEqual([]);
     watcher.run('MULTI');
     expect(watcher.run('EXEC')).toBe('*-1\r\n');
+  });
+});
+
+// Redis 7.0.15, Valkey 9.1 and Redis 8.8 gave these answers. Node 4 becomes a second replica of node 2.
+describe.each(['redis-7.0', 'valkey-9', 'redis-8'])('shard subscriptions after a role change in %s', (profile) => {
+  const GONE = `sunsubscribe ${CHANNEL} :0`;
+  const promoted = profile === 'redis-7.0' ? '' : GONE;
+
+  /** The subscribers of the primary, of its replica and of the other replica. */
+  function subscribers(): TestConnection[] {
+    sim = sixNodes(1, `compat ${profile}`);
+    sim.node(4).run('CLUSTER', 'REPLICATE', sim.node(2).text('CLUSTER', 'MYID'));
+    sim.advance(6000);
+    return [2, 5, 4].map((i) => clientAfter(sim.node(i), 'SSUBSCRIBE', CHANNEL));
+  }
+
+  function messagesAfter(clients: readonly TestConnection[], node: number, command: string): string[] {
+    sim.node(node).run(...command.split(' '));
+    sim.advance(3000);
+    return clients.map((client) => messagesOf(client).join());
+  }
+
+  test.each(['', ' FORCE', ' TAKEOVER'])('CLUSTER FAILOVER%s', (option) => {
+    const clients = subscribers();
+    expect(messagesAfter(clients, 5, `CLUSTER FAILOVER${option}`)).toEqual([GONE, promoted, GONE]);
+    const message = promoted === '' ? `smessage ${CHANNEL} x` : '';
+    expect(messagesAfter(clients, 5, `SPUBLISH ${CHANNEL} x`)).toEqual(['', message, '']);
+    expect(messagesAfter(clients, 2, 'CLUSTER FAILOVER TAKEOVER')).toEqual(['', promoted === '' ? GONE : '', '']);
+  });
+
+  test('CLUSTER RESET on a replica', () => {
+    expect(messagesAfter(subscribers(), 5, 'CLUSTER RESET')).toEqual(['', promoted, '']);
+  });
+
+  test('CLUSTER RESET on the primary', () => {
+    expect(messagesAfter(subscribers(), 2, 'CLUSTER RESET')[0]).toBe(GONE);
+  });
+
+  test.runIf(profile === 'valkey-9')('CLUSTER REPLICATE NO ONE', () => {
+    expect(messagesAfter(subscribers(), 5, 'CLUSTER REPLICATE NO ONE')).toEqual(['', '', '']);
+    expect(sim.node(5).text('INFO', 'replication')).toContain('role:master');
   });
 });
