@@ -15,6 +15,11 @@
 export interface Host {
   /** A monotonic clock in milliseconds, for timeouts and failure detection. May be fractional. */
   monotonicMs(): number;
+  /**
+   * A monotonic clock for limits on the work of a command, such as a script or a query. It differs from `monotonicMs`
+   * only where a test can stop that clock. Other hosts return `recentMs`, a reading of `monotonicMs`, if it is given.
+   */
+  workMs(recentMs?: number): number;
   /** The Unix time in whole milliseconds, for expiry, LASTSAVE and the timestamps in bus packets. */
   wallMs(): number;
   /** A random number in [0, 1). Seeded in a simulation. */

@@ -142,7 +142,7 @@ export type InfoSection = readonly [
 export interface ModuleContext {
   /** The databases, the cached time and the profile. FLUSHALL resets `engine.arena`, so only values may live there. */
   readonly engine: Engine;
-  readonly host: Pick<Host, 'monotonicMs' | 'random' | 'compileRegex'>;
+  readonly host: Pick<Host, 'monotonicMs' | 'workMs' | 'random' | 'compileRegex'>;
   /** For `Shards`. */
   readonly node: ShardNode;
   /** The Unix time in milliseconds, with a fraction. */

@@ -63,6 +63,10 @@ export class RealHost implements Host {
     return performance.now();
   }
 
+  workMs(recentMs?: number): number {
+    return recentMs ?? this.monotonicMs();
+  }
+
   wallMs(): number {
     return Date.now();
   }

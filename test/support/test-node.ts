@@ -78,6 +78,10 @@ export class TestHost implements Host {
     return (this.nowMs += this.clockReadMicros / 1000);
   }
 
+  workMs(recentMs?: number): number {
+    return recentMs ?? this.monotonicMs();
+  }
+
   wallMs(): number {
     return START_MS + Math.floor(this.nowMs + this.wallOffsetMs);
   }

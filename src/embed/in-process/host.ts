@@ -89,6 +89,7 @@ export class EmbeddedHost implements Host {
   readonly compileRegex = (pattern: string) => this.context.realHost.compileRegex(pattern);
   readonly luaModule = (): ReturnType<Host['luaModule']> => this.context.realHost.luaModule();
   readonly monotonicMs = (): number => this.context.clock.monotonicMs();
+  readonly workMs = (): number => this.context.clock.workMs();
   readonly wallMs = (): number => this.context.clock.wallMs();
 
   pause(): void {

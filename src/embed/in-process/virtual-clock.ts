@@ -9,6 +9,10 @@
  * The nodes of a cluster need small steps for their heartbeats. Once nothing is left to happen, `advance` passes the
  * rest of its time on the wall clock only, so its cost does not depend on the length of the idle time.
  *
+ * Scripts and queries are limited by `workMs`, which never stands still. The time slices of background work, such as
+ * expiry, snapshots and indexing, use the virtual time. Such work is finite, and on a clock that stands still its
+ * progress must not depend on the speed of the machine.
+ *
  * Its timers do not keep the process alive.
  */
 import type { Timer } from '../../base/host.js';
@@ -74,6 +78,7 @@ export class VirtualClock {
   private wallAheadMs = 0;
   /** How far the monotonic time is ahead of the real one. If the source is not real, this is the monotonic time. */
   private aheadMs = 0;
+  private skippedMs = 0;
   /** The latest reading of a source that is not real. */
   private sourceMs = 0;
   /** The time by which the user's clock has moved and which the timers of a cluster have yet to replay. */
@@ -105,6 +110,11 @@ export class VirtualClock {
     if (this.isReal) return realMonotonicMs() + this.aheadMs;
     this.follow();
     return this.aheadMs;
+  }
+
+  /** The real time and all that `advance` has added. The source has no effect on it. */
+  workMs(): number {
+    return realMonotonicMs() + this.skippedMs;
   }
 
   wallMs(): number {
@@ -145,6 +155,7 @@ export class VirtualClock {
   /** Moves the clock ahead without firing timers. */
   skip(ms: number): void {
     this.aheadMs += ms;
+    this.skippedMs += ms;
     if (!this.keepsWallTime) this.wallAheadMs += ms;
   }
 

@@ -109,6 +109,7 @@ function isolatedHost(host: Host, wallMs: number, isOpen: () => boolean): Host {
   };
   return {
     monotonicMs: () => host.monotonicMs(),
+    workMs: (recentMs) => host.workMs(recentMs),
     wallMs: () => host.wallMs() + offsetMs,
     random: () => host.random(),
     endOfIteration: (run) => host.endOfIteration(whileOpen(run)),

@@ -54,8 +54,10 @@ export function makeEngine<Parts>(
 
 function assemble(node: Node, api: ScriptApi, kind: 'scripts' | 'functions'): Engine {
   const lua = new Lua(node.host.luaModule(), LUA_BYTES);
-  const library = new RedisLibrary(lua, api, () => interpreter.suspendIfDue(node.dispatcher.startedMs));
-  const now = (): number => node.host.monotonicMs();
+  const library = new RedisLibrary(lua, api, () =>
+    interpreter.suspendIfDue(node.host.workMs(node.dispatcher.startedMs)),
+  );
+  const now = (): number => node.host.workMs();
   const { luaEnableDeprecatedApi } = node.config;
   const interpreter = new Interpreter(
     lua,

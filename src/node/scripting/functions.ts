@@ -164,7 +164,7 @@ export class Functions implements LibraryCompiler {
     const { code } = library;
     const chunk = interpreter.compile(code.subarray(code.indexOf(LF)), CHUNK_NAME);
     if (typeof chunk === 'string') return `Error compiling function: ${chunk}`;
-    const failure = interpreter.begin(chunk, this.node.host.monotonicMs(), () => interpreter.limitNames(true));
+    const failure = interpreter.begin(chunk, this.node.host.workMs(), () => interpreter.limitNames(true));
     interpreter.forget(chunk); // Safe, because the Lua thread's stack now references the chunk.
     if (failure !== null) return `Error registering functions: ERR ${failure}`;
     registration.isOpen = true;

@@ -286,14 +286,14 @@ export class Scripting implements ScriptingApi {
       if (typeof chunk === 'string') return chunk;
       script.chunk = chunk;
     }
-    return engine.interpreter.begin(script.chunk, this.node.dispatcher.startedMs, () => {
+    return engine.interpreter.begin(script.chunk, this.node.host.workMs(this.node.dispatcher.startedMs), () => {
       engine.keys.set(request, FIRST_KEY, FIRST_KEY + keys);
       engine.argv.set(request, FIRST_KEY + keys, request.argc);
     });
   }
 
   private beginFunction({ interpreter, lua }: Engine, { program, request, keys }: ScriptCall): string | null {
-    return interpreter.begin(program.chunk, this.node.dispatcher.startedMs, (thread) => {
+    return interpreter.begin(program.chunk, this.node.host.workMs(this.node.dispatcher.startedMs), (thread) => {
       pushArguments(lua, thread, request, FIRST_KEY, FIRST_KEY + keys);
       pushArguments(lua, thread, request, FIRST_KEY + keys, request.argc);
     });
@@ -368,7 +368,7 @@ export class Scripting implements ScriptingApi {
       if (this.isOverThreshold(engine)) this.node.clock.advanceFrozen(this.node.engine.now);
       if (!this.mustEnd(client)) return this.suspend(running);
       this.debugSession?.debugger?.detach();
-      if (this.mayAbort(running) && this.node.host.monotonicMs() > until) return this.abort(running, TOO_LATE, reply);
+      if (this.mayAbort(running) && this.node.host.workMs() > until) return this.abort(running, TOO_LATE, reply);
       pass = this.resumeSafely(engine, 0);
     }
     if (typeof pass === 'string') return this.replaceBroken(running, pass, reply);

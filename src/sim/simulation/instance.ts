@@ -85,6 +85,10 @@ export class Instance implements Host, Party {
     return this.machine.sim.clock.now + this.aheadMs - this.startedAt;
   }
 
+  workMs(recentMs?: number): number {
+    return recentMs ?? this.monotonicMs();
+  }
+
   wallMs(): number {
     return Math.floor(START_WALL_MS + this.machine.sim.clock.now + this.aheadMs + this.machine.wallErrorMs);
   }

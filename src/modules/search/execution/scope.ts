@@ -36,15 +36,15 @@ export class Budget {
   private readonly deadline: number;
 
   constructor(
-    private readonly clock: { monotonicMs(): number },
+    private readonly clock: { workMs(): number },
     timeoutMs: number,
     private readonly hasHeap: (bytes: number) => boolean,
   ) {
-    this.deadline = clock.monotonicMs() + timeoutMs;
+    this.deadline = clock.workMs() + timeoutMs;
   }
 
   isOver(): boolean {
-    return this.clock.monotonicMs() > this.deadline;
+    return this.clock.workMs() > this.deadline;
   }
 
   checkTime(): void {
