@@ -269,6 +269,11 @@ export class Selector {
     return this.allKeys;
   }
 
+  /** The key patterns that allow reading. `allkeys` is not among them. */
+  get readPatterns(): string[] {
+    return [...this.keys].filter(([, { permissions }]) => (permissions & READS) !== 0).map(([text]) => text);
+  }
+
   /** Whether every key may be read, including keys that the request does not name. */
   get readsAllKeys(): boolean {
     return this.allKeys || ((this.keys.get('*')?.permissions ?? 0) & READS) !== 0;

@@ -242,6 +242,11 @@ export class Client extends BaseClient implements Session {
     return this.isUnrestricted || this.node.access.readsAllKeys(request, this);
   }
 
+  override updateAccess(): void {
+    super.updateAccess();
+    if (this.tracking !== null) this.node.tracking.broadcasts.updateAccess(this);
+  }
+
   override reset(): void {
     this.discardTransaction();
     super.reset();

@@ -3,7 +3,12 @@
  *
  * Keys modified in one event-loop iteration are sent together, in one message per prefix. Prefixes are stored as latin1
  * strings, like channel names. Keys are stored as bytes.
+ *
+ * A client is told only of keys that its user may read, also if the messages are redirected. It may still cache a key
+ * when it loses that right, and would never learn that the key has changed. Its whole cache is therefore invalidated.
  */
+import { ReadableKeys } from '../../acl/readable-keys.js';
+import type { User } from '../../acl/user.js';
 import { latin1Of, sameBytes } from '../../base/bytes.js';
 import { addCount } from '../../base/numbers.js';
 import { type ChangedKey, ChangedKeys } from '../../keyspace/tracking/changed-keys.js';
@@ -16,9 +21,17 @@ interface Prefix {
   readonly clients: Set<Client>;
 }
 
+/** The keys that a client could read before it lost some of them in this event-loop iteration. */
+interface Revocation {
+  readonly readable: ReadableKeys;
+  /** The value of the change counter at that time. */
+  readonly at: number;
+}
+
 /** The callbacks that `Broadcasts` needs from its owner. */
 export interface BroadcastHooks {
-  send(client: Client, keys: readonly Buffer[]): void;
+  /** Null stands for all keys. */
+  send(client: Client, keys: readonly Buffer[] | null): void;
   /** Sends every tracking client an invalidation for all keys. */
   invalidateAll(): void;
   haveHeap(bytes: number): boolean;
@@ -38,6 +51,8 @@ export class Broadcasts {
   /** The number of prefixes of each length. */
   private readonly lengths = new Map<number, number>();
   private readonly changed: ChangedKeys;
+  private readonly readable = new Map<Client, ReadableKeys>();
+  private readonly revocations = new Map<Client, Revocation>();
   private isDue = false;
 
   constructor(
@@ -66,6 +81,18 @@ export class Broadcasts {
       }
       prefix.clients.add(client);
     }
+    if (texts.length > 0) this.readable.set(client, new ReadableKeys(readerOf(client)));
+  }
+
+  /** Called after a client's user, or the rules of any user, may have changed. */
+  updateAccess(client: Client): void {
+    const before = this.readable.get(client);
+    if (before === undefined) return;
+    const after = new ReadableKeys(readerOf(client));
+    this.readable.set(client, after);
+    if (this.revocations.has(client) || after.includes(before)) return;
+    this.revocations.set(client, { readable: before, at: this.changed.changes });
+    this.schedule();
   }
 
   remove(client: Client, texts: readonly string[]): void {
@@ -76,6 +103,8 @@ export class Broadcasts {
       this.prefixes.delete(text);
       addCount(this.lengths, text.length, -1);
     }
+    this.readable.delete(client);
+    this.revocations.delete(client);
     if (this.prefixes.size === 0) this.changed.clear();
   }
 
@@ -83,6 +112,10 @@ export class Broadcasts {
   record(bytes: Uint8Array, offset: number, length: number, by: number): void {
     if (!this.matchesPrefix(bytes, offset, length)) return;
     if (!this.changed.record(bytes, offset, length, by)) return this.hooks.invalidateAll();
+    this.schedule();
+  }
+
+  private schedule(): void {
     if (this.isDue) return;
     this.isDue = true;
     this.hooks.endOfIteration(this.send);
@@ -122,20 +155,46 @@ export class Broadcasts {
     const { count } = this.changed;
     if (count > FEW_KEYS && !this.hooks.haveHeap(count * KEY_HEAP_BYTES)) {
       this.changed.clear();
+      this.revocations.clear();
       return this.hooks.invalidateAll();
     }
     const changed = this.takeChangesByPrefix();
     for (const text of [...changed.keys()].sort()) {
       const prefix = this.prefixes.get(text);
       if (prefix === undefined) continue; // its last client was closed for exceeding the output buffer limit
-      const { since, clients } = prefix;
-      const matching = changed.get(text)!.filter(({ at }) => at >= since);
-      const keys = matching.map(({ key }) => key);
-      for (const client of clients) {
-        const others = client.tracking?.noLoop === true ? matching.filter(({ by }) => by !== client.id) : null;
-        const toSend = others === null ? keys : others.map(({ key }) => key);
-        if (toSend.length > 0) this.hooks.send(client, toSend);
-      }
+      this.sendChanges(
+        prefix.clients,
+        changed.get(text)!.filter(({ at }) => at >= prefix.since),
+      );
     }
+    for (const client of this.revocations.keys()) this.hooks.send(client, null);
+    this.revocations.clear();
   };
+
+  private sendChanges(clients: ReadonlySet<Client>, changes: readonly ChangedKey[]): void {
+    /** Patterns are matched once for all clients of a user. */
+    const byUser = new Map<User | null, readonly ChangedKey[]>();
+    for (const client of clients) {
+      const user = readerOf(client);
+      const readable = this.readable.get(client)!;
+      const revocation = this.revocations.get(client);
+      let visible = readable.isAll ? changes : byUser.get(user);
+      if (revocation !== undefined)
+        visible = changes.filter(
+          ({ key, at }) => readable.has(key) || (at < revocation.at && revocation.readable.has(key)),
+        );
+      else if (visible === undefined) byUser.set(user, (visible = changes.filter(({ key }) => readable.has(key))));
+      if (client.tracking?.noLoop === true) visible = visible.filter(({ by }) => by !== client.id);
+      if (visible.length > 0)
+        this.hooks.send(
+          client,
+          visible.map(({ key }) => key),
+        );
+    }
+  }
+}
+
+/** A client whose user was deleted has the default user until it is closed, but has not logged in as that user. */
+function readerOf(client: Client): User | null {
+  return client.authenticated ? client.user : null;
 }

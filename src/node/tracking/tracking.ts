@@ -59,7 +59,7 @@ export class Tracking implements TrackingApi {
     const { engine, memory } = node;
     this.readKeys = new TrackingTable(engine.random);
     this.broadcasts = new Broadcasts(engine.random, {
-      send: (client, keys) => this.send(client, arrayOf(keys)),
+      send: (client, keys) => this.send(client, keys === null ? allKeys(client.resp) : arrayOf(keys)),
       invalidateAll: () => this.flushed(),
       haveHeap: (bytes) => node.checks.hasHeap(bytes),
       endOfIteration: (run) => node.replyQueue.beforeSending(run),
