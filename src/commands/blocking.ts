@@ -29,6 +29,8 @@ export interface Wait {
   readonly keys: KeyWait | null;
   /** True if the wait does not depend on the dataset, so that it continues when the node becomes a replica. */
   readonly survivesRoleChange?: boolean;
+  /** True if Redis does not block the client here, so that the command finishes even if its client leaves. */
+  readonly isDelay?: boolean;
   /** Writes the reply after a timeout or CLIENT UNBLOCK. */
   timedOut(reply: ReplyWriter): void;
   /** Called when the client is unblocked for any reason, or has disconnected. */

@@ -242,6 +242,10 @@ export class Client extends BaseClient implements Session {
     return this.isUnrestricted || this.node.access.readsAllKeys(request, this);
   }
 
+  override get isDelayed(): boolean {
+    return super.isDelayed && !this.fromPrimary && (this.waiter === null || this.waiter.wait.isDelay === true);
+  }
+
   override updateAccess(): void {
     super.updateAccess();
     if (this.tracking !== null) this.node.tracking.broadcasts.updateAccess(this);

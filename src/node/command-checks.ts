@@ -227,9 +227,12 @@ export class NodeCommandChecks extends ClientChecks<Client> implements CommandCh
     const pausedFlags =
       FLAG.WRITE | FLAG.MAY_REPLICATE | (awaitsFailover(this.node, client) ? redirectedFlags(client) : 0);
     const isPaused = pause !== null && (pause.kind === 'all' || this.wouldRun(pausedFlags, request, client));
-    let isHeld = isPaused || this.isHeld?.(request, client) === true;
+    // Redis reads no request during a script, a MIGRATE or the fsync of a promotion.
+    if (isPaused || this.isHeld?.(request, client) === true)
+      return this.addWaiting(client, this.pauses.has('migrate') || this.pauses.has('claim'));
+    let isHeld = false;
     for (const holds of this.holds) isHeld ||= holds(request, client);
-    return (isHeld || this.awaitsLoad(request, client)) && this.addWaiting(client);
+    return (isHeld || this.awaitsLoad(request, client)) && this.addWaiting(client, true);
   }
 
   /** True while this primary does not know whether it was replaced during a stall (gossip/members/stall.ts). */
@@ -242,17 +245,18 @@ export class NodeCommandChecks extends ClientChecks<Client> implements CommandCh
     const { scripting, redirector } = this.node;
     if (client.isReplica || scripting.busyReply !== null) return false; // later checks refuse their use of keys
     const mayWrite = this.wouldRun(FLAG.WRITE | FLAG.NO_MANDATORY_KEYS, request, client);
-    return (mayWrite || redirector?.needsClusterUp(request, id, client) === true) && this.addWaiting(client);
+    return (mayWrite || redirector?.needsClusterUp(request, id, client) === true) && this.addWaiting(client, true);
   }
 
   /** Only CLIENT PAUSE holds the primary's stream. The node's own pauses concern its clients. */
   postponeFromPrimary(request: Request, client: Client): boolean {
     if (!this.isPausedFor('command')) return false;
     const isAll = this.pauses.get('command')?.kind === 'all';
-    return (isAll || this.wouldRun(FLAG.WRITE | FLAG.MAY_REPLICATE, request, client)) && this.addWaiting(client);
+    return (isAll || this.wouldRun(FLAG.WRITE | FLAG.MAY_REPLICATE, request, client)) && this.addWaiting(client, false);
   }
 
-  private addWaiting(client: Client): true {
+  private addWaiting(client: Client, isHeld: boolean): true {
+    client.isHeld = isHeld;
     client.waiting = client.postponed = true;
     this.waiting.push(client);
     return true;

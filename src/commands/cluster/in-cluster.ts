@@ -37,7 +37,7 @@ export function inCluster(run: (call: ClusterCall) => void): Handler {
 export function runAdminCommand({ request, reply, session, cluster }: ClusterCall, command: AdminCommand): void {
   const result = cluster.execute(command);
   if (!result.ok || session.fromPrimary || !cluster.defersReply(session)) return writeResult(reply, result);
-  session.block(request, { timeoutMs: 0, keys: null, timedOut: (later) => writeResult(later, result) });
+  session.block(request, { timeoutMs: 0, keys: null, isDelay: true, timedOut: (later) => writeResult(later, result) });
 }
 
 export function writeResult(reply: ReplyWriter, result: AdminReply): void {

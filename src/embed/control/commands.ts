@@ -36,7 +36,7 @@ export function controlGroup(host: ControlHost, run: RunControl): CommandGroup {
       const args = Array.from({ length: request.argc - 2 }, (_, i) => Buffer.from(request.bytes(i + 2)));
       const client = session as Client;
       const timedOut = (reply: ReplyWriter): void => reply.error('UNBLOCKED the action continues without this client');
-      session.block(request, { timeoutMs: 0, keys: null, survivesRoleChange: true, timedOut });
+      session.block(request, { timeoutMs: 0, keys: null, survivesRoleChange: true, isDelay: true, timedOut });
       host.controllers.add(client);
       // The server may be closed before the action begins, and RESTART must not bring it back.
       const act = (): Promise<ControlResult> =>

@@ -75,7 +75,7 @@ export class MemorySocket extends UnconnectedSocket {
   }
 
   override _destroy(error: Error | null, done: (error: Error | null) => void): void {
-    this.toNode((client) => this.node.gone(client));
+    this.toNode((client) => this.node.disconnected(client));
     done(error);
   }
 }

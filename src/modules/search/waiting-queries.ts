@@ -67,6 +67,7 @@ export class WaitingQueries {
     session.block(request, {
       timeoutMs: search.limit('search-max-build-wait'),
       keys: null,
+      isDelay: true,
       timedOut: (reply) => reply.error((search.backlogOf(error.index) ?? error).message),
       ended: () => void this.queries.delete(session),
     });

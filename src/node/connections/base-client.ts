@@ -89,6 +89,10 @@ export class BaseClient implements ConnectionSession, Recipient {
   blockedMicros = 0;
   /** True if the current request has not run yet and will run when the client is resumed. */
   postponed = false;
+  /** True if a postponed request waits for a reason of sextet's own, and not for a pause that Redis has too. */
+  isHeld = false;
+  /** How the input has ended, if that happened while the client was delayed. Its requests run first. */
+  deferredEnd: 'ended' | 'disconnected' | null = null;
   pushed: Buffer[] | null = null;
   pushedBytes = 0;
   /** The output that an `OutputGate` withholds. */
@@ -206,6 +210,15 @@ export class BaseClient implements ConnectionSession, Recipient {
   get class(): ClientClass {
     if (this.isReplica || this.migration?.side === 'source') return 'replica';
     return this.isSubscribed ? 'pubsub' : 'normal';
+  }
+
+  /**
+   * True while the client waits where Redis would not: for a time slice, a disk, a name lookup or the end of a doubt.
+   * Redis would run the client's requests before it reads the end of the connection. A client that is blocked or paused
+   * in Redis too is not delayed, and its requests end with the connection.
+   */
+  get isDelayed(): boolean {
+    return this.waiting && !this.closing && !this.gone && this.reader === null && (!this.postponed || this.isHeld);
   }
 
   /** Whether the idle timeout applies to this client. */

@@ -37,6 +37,8 @@ export interface RequestOwner<C extends BaseClient> {
   /** Called after a socket read in which at least one command ran. */
   afterCommands(client: C): void;
   close(client: C): void;
+  ended(client: C): void;
+  disconnected(client: C): void;
 }
 
 export class RequestHandler<C extends BaseClient> {
@@ -106,9 +108,10 @@ export class RequestHandler<C extends BaseClient> {
 
   /** Unblocks a client: queues the reply that was written for it and serves the requests it sent while blocked. */
   resume(client: C): void {
-    client.waiting = client.postponed = false;
+    client.waiting = client.postponed = client.isHeld = false;
     if (client.parser !== null && !client.closing) this.runAll(client, client.parser);
     else this.replyQueue.flush(client);
+    if (client.deferredEnd !== null && !client.gone) this.owner[client.deferredEnd](client);
   }
 
   private runAll(client: C, parser: RequestParser): void {

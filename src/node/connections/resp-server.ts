@@ -158,14 +158,23 @@ export abstract class RespServer<C extends BaseClient, H = ConnectionHandler<C>>
     } catch (error) {
       if (this.dispatcher.inCommand) throw error;
       this.log('warning', `Closing client id=${client.id} after an unexpected error: ${String(error)}`);
+      client.closing = true;
       client.link.close();
     }
   }
 
   /** Called when the client half-closes the connection. Pending replies are still sent. */
   ended(client: C): void {
+    client.deferredEnd = client.isDelayed ? 'ended' : null;
+    if (client.deferredEnd !== null) return;
     this.clientLimits.logClosed(client);
     this.close(client);
+  }
+
+  /** Called when the connection has closed in both directions, for example by a reset. */
+  disconnected(client: C): void {
+    if (client.isDelayed) client.deferredEnd = 'disconnected';
+    else this.gone(client);
   }
 
   /** Sends the pending replies, then closes the connection. The client is removed as soon as no output is queued. */
@@ -175,7 +184,7 @@ export abstract class RespServer<C extends BaseClient, H = ConnectionHandler<C>>
     client.isCloseDeferred = client.heldBytes > 0;
     if (client.isCloseDeferred) return;
     client.link.end();
-    if (client.link.queuedBytes() === 0) this.gone(client);
+    if (client.link.queuedBytes() === 0 || client.deferredEnd === 'disconnected') this.gone(client);
   }
 
   /** Closes a connection immediately and discards its pending output. */

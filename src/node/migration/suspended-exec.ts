@@ -23,7 +23,7 @@
  *   `maxmemory`                                invisible: it is checked once, before the first command
  *   a role change, lost slots, a full sync,    cannot wait: the EXEC first runs to its end, under the conditions in
  *   the pause of a manual failover             which it began
- *   the client disconnects                     the remaining commands run
+ *   a client disconnects                       the commands that it has sent still run
  *
  * Pub/Sub messages of the transaction are delivered meanwhile. Reports such as INFO and CLUSTER NODES show the present
  * state, and a command still fails if the process itself has no memory left.

@@ -45,6 +45,8 @@ export interface ClientAcceptor<Client> extends Omit<ConnectionHandlers<Client>,
   readonly config: Config;
   readonly requestHandler: { readonly readBuffer: Buffer };
   readonly clients: { allowsHandshake(inProgress: number): boolean };
+  /** Takes the place of `gone` in a server that may first run the client's remaining requests. */
+  disconnected?(client: Client): void;
 }
 
 /** Opens the client listeners. On failure, logs the reason and returns false. */
@@ -56,7 +58,7 @@ export async function openClientPorts<Client>(node: ClientAcceptor<Client>, deps
     accept: node.accept.bind(node),
     received: node.received.bind(node),
     ended: node.ended.bind(node),
-    gone: node.gone.bind(node),
+    gone: (node.disconnected ?? node.gone).bind(node),
   };
   const keepAlive = new KeepAlive(() => config.tcpKeepalive);
   const arrivals = deps.isEmbedded ? UNQUEUED : new Arrivals(handlers.shared);

@@ -59,6 +59,25 @@ describe.each([
     expect(blocked()).toBe('*2\r\n$7\r\n{b}list\r\n$1\r\na\r\n');
   });
 
+  test.each(['ended', 'disconnected'] as const)('held commands run although their client has %s', (event) => {
+    const { sim, primary, call, stallAll } = sixNodes(...conf);
+    stallAll(STALL_MS);
+    const connection = primary.openConsole();
+    primary.deliver(primary.instance, () => {
+      for (const command of ['SET b v', 'INCR {b}n', 'BLPOP {b}list 0', 'SET b late'])
+        connection.send(command.split(' '));
+      primary.node[event](connection.client);
+    });
+    sim.pass(1000);
+    if (event === 'ended') expect(String(connection.takeReplies())).toBe('+OK\r\n:1\r\n');
+    expect(connection.client.gone).toBe(true);
+    const mget = primary.openConsole();
+    primary.deliver(primary.instance, () => mget.send(['MGET', 'b', '{b}n']));
+    sim.pass(100);
+    expect(String(mget.takeReplies())).toBe('*2\r\n$1\r\nv\r\n$1\r\n1\r\n');
+    expect(call('INFO clients')).toContain('blocked_clients:0');
+  });
+
   test('without a majority, held commands and blocked clients are refused after a node timeout', () => {
     const { sim, send, stallAll } = sixNodes(...conf);
     const blocked = send('BLPOP {b}list 0');
