@@ -7,6 +7,7 @@
  * The listening servers of a process share one pair of sockets for this, which does not keep the process alive.
  */
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
+import { unintercepted } from '../server/net/unintercepted.js';
 import { realImmediate } from '../server/real-timers.js';
 import { HOST } from './ports.js';
 
@@ -28,7 +29,7 @@ class Echo {
     this.listener.listen({ host: HOST, port: 0, exclusive: true }, () => {
       if (this.isClosed) return this.close();
       const { port } = this.listener.address() as AddressInfo;
-      this.sender = this.watched(connect({ host: HOST, port, noDelay: true }));
+      this.sender = this.watched(unintercepted(() => connect({ host: HOST, port, noDelay: true })));
       this.sender.on('data', ({ length }) => this.wake(length));
     });
   }

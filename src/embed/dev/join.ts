@@ -27,7 +27,7 @@ export interface Lease {
 export async function joinServer(root: string, dir: string, wanted: Settings): Promise<Lease> {
   const launches: Launch[] = [];
   const attempt = async (): Promise<Lease | null> => {
-    const socket = await connectToHolder(lockNameOf(dir));
+    const socket = await connectToServer(dir);
     if (socket !== null) return handshake(socket, dir, wanted);
     const { isRunning = false, failure = null } = launches.at(-1) ?? {};
     const mayRetry = wanted.port === 0 && isPortInUse(failure) && launches.length < MAX_LAUNCHES;
@@ -45,14 +45,24 @@ export async function joinServer(root: string, dir: string, wanted: Settings): P
   }
 }
 
-/** Returns the settings of the directory's server without joining it, or null if none is running. */
-export async function runningSettings(dir: string): Promise<Settings | null> {
+/**
+ * Returns null unless a server has answered. A connection alone is no evidence of one, because nock and msw report a
+ * connection for every socket.
+ */
+async function connectToServer(dir: string): Promise<Socket | null> {
   const socket = await connectToHolder(lockNameOf(dir));
   if (socket === null) return null;
   socket.on('error', () => {}); // `close` follows
-  const isReady = await isAcknowledged(socket);
+  if (await isAcknowledged(socket)) return socket;
   socket.destroy();
-  return isReady ? readSettings(dir) : null;
+  return null;
+}
+
+/** Returns the settings of the directory's server without joining it, or null if none is running. */
+export async function runningSettings(dir: string): Promise<Settings | null> {
+  const socket = await connectToServer(dir);
+  socket?.destroy();
+  return socket === null ? null : readSettings(dir);
 }
 
 /** Stops the directory's server unless it has users, who would start it again at once. */
@@ -69,9 +79,8 @@ export async function stopIfIdle(dir: string): Promise<'not-running' | 'stopped'
 /** Returns null if the server has exited or is about to. */
 async function handshake(socket: Socket, dir: string, wanted: Settings): Promise<Lease | null> {
   let isJoined = false;
-  socket.on('error', () => {}); // `close` follows
   try {
-    const settings = (await isAcknowledged(socket)) ? readSettings(dir) : null;
+    const settings = readSettings(dir);
     if (settings === null) return null;
     if (!isEquivalent(wanted, settings) && !(await send(socket, MESSAGE.STOP_IF_IDLE))) return null;
     const lease = { socket, settings };

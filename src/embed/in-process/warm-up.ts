@@ -6,6 +6,7 @@
 import { once } from 'node:events';
 import { connect } from 'node:net';
 import { encodeRequest } from '../../resp/reply-reader.js';
+import { unintercepted } from '../../server/net/unintercepted.js';
 import type { RealHost } from '../../server/real-host.js';
 import { keepAlive } from '../calls.js';
 import { resolveLike } from '../like.js';
@@ -64,7 +65,7 @@ export async function runWarmUp(realHost: RealHost, options: CommonOptions): Pro
   try {
     await server.start();
     let replies = '';
-    const socket = connect(server.port, server.host).on('data', (bytes) => (replies += bytes));
+    const socket = unintercepted(() => connect(server.port, server.host)).on('data', (bytes) => (replies += bytes));
     socket.write(Buffer.concat(requests.map((args) => encodeRequest(args))));
     await once(socket, 'close');
     return replies;

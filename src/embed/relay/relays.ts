@@ -1,6 +1,8 @@
 /** The loopback ports of `relay()`, which lead to an application's other services. None keeps the process alive. */
 import { once } from 'node:events';
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
+import { unintercepted } from '../../server/net/unintercepted.js';
+import { connectUnpatched } from '../../server/net/unpatched-connect.js';
 import { within } from '../../tools/wait.js';
 import { apiCall, checkNextTick } from '../calls.js';
 import { SextetError } from '../error.js';
@@ -36,7 +38,8 @@ export class Relay {
   }
 
   private accept(socket: Socket): void {
-    const link = new Link(socket, connect({ ...this.service, ...SOCKET_OPTIONS }), this.passwords, this.router);
+    const toService = unintercepted(() => connect({ ...this.service, ...SOCKET_OPTIONS }));
+    const link = new Link(socket, toService, this.passwords, this.router);
     this.hasHadClient = true;
     this.links.add(link);
     socket.on('close', () => this.links.delete(link));
@@ -79,9 +82,12 @@ async function checkReachable({ host, port }: Address, { relay }: RelayWording):
     () => '',
     (error) => String(error.code),
   );
-  const problem = (await within(CONNECT_TIMEOUT_MS, attempt)) ?? 'ETIMEDOUT';
-  if (problem === '') return void socket.unref().resume().end();
+  let problem = (await within(CONNECT_TIMEOUT_MS, attempt)) ?? 'ETIMEDOUT';
+  if (problem === '' && socket.localPort !== undefined) return void socket.unref().resume().end();
   socket.destroy();
+  // Only a patched `net` reports a connection without a local port.
+  problem ||= (await connectUnpatched([{ host, port }], CONNECT_TIMEOUT_MS))?.[0] ?? '';
+  if (problem === '') return;
   throw new SextetError(
     'NOT_RUNNING',
     `${relay} cannot connect to ${host}:${port}: ${problem}. Start that service first.`,

@@ -9,6 +9,7 @@ import * as net from 'node:net';
 import type { ByteLink, LinkEvents, StreamAddress } from '../../base/host.js';
 import { describeSocketError } from './socket-errors.js';
 import { keepAlive } from './keep-alive.js';
+import { unintercepted } from './unintercepted.js';
 import { realImmediate } from '../real-timers.js';
 
 export class SocketLink implements ByteLink {
@@ -167,9 +168,10 @@ export const openPlaintext: Opener = (target) => {
 export function openLink(
   { host, port, from }: StreamAddress,
   events: LinkEvents,
-  open: Opener,
+  opener: Opener,
   withoutSource: (from: string, reason: string) => void,
 ): SocketLink {
+  const open: Opener = (target) => unintercepted(() => opener(target));
   if (from === undefined) return new SocketLink(open({ host, port }), events);
   const reconnect = (reason: string): net.Socket => {
     withoutSource(from, reason);

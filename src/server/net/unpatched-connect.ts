@@ -12,10 +12,11 @@ import { loadBuiltin } from '../builtin.js';
 /** A socket that has connected to itself has found no listener. */
 const PROGRAM = `
 const { parentPort, workerData: { addresses, timeoutMs } } = require('node:worker_threads');
+const isSelf = (socket) => socket.localPort === socket.remotePort && socket.localAddress === socket.remoteAddress;
 const attempt = (address) => new Promise((resolve) => {
   const socket = require('node:net').connect(address);
   const done = (code) => { socket.destroy(); resolve(code); };
-  socket.on('connect', () => done(socket.localPort === address.port ? 'ECONNREFUSED' : ''));
+  socket.on('connect', () => done(isSelf(socket) ? 'ECONNREFUSED' : ''));
   socket.on('error', (error) => done(String(error.code)));
   socket.setTimeout(timeoutMs, () => setImmediate(done, 'ETIMEDOUT'));
 });

@@ -13,6 +13,7 @@
 import { createHash } from 'node:crypto';
 import { closeSync, constants, existsSync, openSync, rmSync } from 'node:fs';
 import { connect, createServer, type Server, type Socket } from 'node:net';
+import { unintercepted } from '../../server/net/unintercepted.js';
 import { isCode } from '../up/cluster-directory.js';
 
 export interface NamedLock {
@@ -75,7 +76,7 @@ async function connectToSocketFile(name: string): Promise<Socket | null> {
 
 function connectTo(address: string): Promise<Socket | null> {
   return new Promise((resolve) => {
-    const socket = connect(address);
+    const socket = unintercepted(() => connect(address));
     socket.once('connect', () => resolve(socket));
     socket.once('error', () => resolve(null));
   });
