@@ -50,7 +50,11 @@ export const AREAS = {
     'cli cluster-cli drop-in',
     'cli/client cli/cluster-commands cli/redis-cli cli/shims',
   ),
-  api: area('the API for tests and the pytest plugin', 'pytest-plugin python-lint runners examples', 'embed/ cli/exec'),
+  api: area(
+    'the API for tests and the pytest plugin',
+    'pytest-plugin python-lint runners patched examples',
+    'embed/ cli/exec',
+  ),
   races: area('`explore()` and `sextet race`', 'explore relay verdicts', 'finding-bugs'),
   teaching: area(
     'the lab, the exercises and the course project',

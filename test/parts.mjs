@@ -367,6 +367,11 @@ export const PARTS = [
     release: ['--only tarball,git'],
     long: [],
   }),
+  part('patched', 'the API for tests beside nock, msw and others that patch Node.js', js('patched/run.mjs'), {
+    ci: ['--only nock,msw'],
+    release: ['--only features,unhooked,others'],
+    long: [],
+  }),
 
   // These download the real modules or redis-py's source package.
   part('modules-json', 'random JSON commands and dumps, beside RedisJSON', js('modules/json-differential.mjs'), {

@@ -1,0 +1,3 @@
+export default {
+  test: { include: ['vitest.test.mjs'], setupFiles: process.env.SETUP, testTimeout: 120_000, hookTimeout: 120_000 },
+};
