@@ -281,7 +281,7 @@ export class ClusterState {
   /** A replica is in its primary's shard. For a Redis 7.0 primary, which announces no shard ID, its node ID is used. */
   shardIdOf(node: Node): string {
     const primary = this.table.primaryOf(node) ?? node;
-    return primary.shardId || node.shardId || primary.id;
+    return primary.shardId || primary.id;
   }
 
   /** Puts this node, which must be a primary, in a shard of its own. */

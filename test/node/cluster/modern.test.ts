@@ -11,7 +11,7 @@ import { formatNodesConf, parseNodesConf } from '../../../src/gossip/nodes-conf.
 import { PROFILES, type ProfileName } from '../../../src/base/profiles.js';
 import type { PeerChannel } from '../../../src/node/cluster/slot-migration/peer-channel.js';
 import { field } from '../../support/replication.js';
-import { type PeerNode, TestNetwork } from '../../support/test-network.js';
+import { PeerNode, TestNetwork } from '../../support/test-network.js';
 
 const OK = '+OK\r\n';
 const idOf = (node: PeerNode) => node.text('CLUSTER', 'MYID');
@@ -623,4 +623,21 @@ describe('a redis-7.0 replica follows the import of a newer primary', () => {
 test('a redis-8 replica serves SPUBLISH in a transaction', () => {
   const { aReplica } = start('redis-8', 4);
   expect(['MULTI', 'SPUBLISH b hi', 'EXEC'].map((line) => run(aReplica, line)).at(-1)).toBe('*1 :0');
+});
+
+test.each(['redis-8', 'valkey-9'])('a %s replica of a Redis 7.0 primary is in its shard', (profile) => {
+  const network = new TestNetwork(1, 1);
+  for (const index of [1, 2]) network.nodes.push(new PeerNode(network, index, [`compat ${profile}`]));
+  const [primary, replica, observer] = network.nodes as [PeerNode, PeerNode, PeerNode];
+  run(primary, 'CLUSTER ADDSLOTSRANGE 0 16383');
+  for (const { port } of [replica, observer]) run(primary, `CLUSTER MEET 127.0.0.1 ${port}`);
+  network.advance(3000);
+  expect(run(replica, `CLUSTER REPLICATE ${idOf(primary)}`)).toBe('+OK');
+  network.advance(3000);
+  for (const node of [replica, observer]) {
+    const shard = run(node, 'CLUSTER SHARDS')
+      .split(' slots ')
+      .find((text) => text.includes(idOf(primary)));
+    expect(shard).toContain(`id ${idOf(replica)}`);
+  }
 });
