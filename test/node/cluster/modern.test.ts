@@ -561,6 +561,29 @@ describe('redis-8', () => {
     untilMoved();
   });
 
+  test.each(['RESET', 'FORGET'])('CLUSTER %s cancels an import that waits for its retry', (command) => {
+    const { network, a, b, migrate, stateOf, until } = start('redis-8', 2);
+    run(b, 'DEBUG ASM-FAILPOINT import-main-channel handshake-reply');
+    migrate();
+    until(() => stateOf(b)?.state === 'failed');
+    b.run('DEBUG', 'ASM-FAILPOINT', '', '');
+    run(b, command === 'RESET' ? 'CLUSTER RESET' : `CLUSTER FORGET ${idOf(a)}`);
+    network.advance(10);
+    run(b, `CLUSTER MEET 127.0.0.1 ${a.port}`);
+    network.advance(3000);
+    expect([stateOf(b)?.state, run(a, 'GET b')]).toEqual(['canceled', '$-1']);
+  });
+
+  test("a replica counts its primary's keys in a slot that it assigns to another shard", () => {
+    const { network, a, aReplica } = start('redis-8', 4);
+    for (const line of ['CLUSTER RESET', 'CLUSTER ADDSLOTSRANGE 0 16383', 'SET a v']) {
+      run(a, line);
+      network.advance(3000);
+    }
+    expect(run(aReplica, 'GET a')).toBe('-MOVED 15495 127.0.0.1:7001');
+    expect([run(aReplica, 'DBSIZE'), run(aReplica, 'KEYS *')]).toEqual([':1', '*1 a']);
+  });
+
   test('a flush cancels an active trim', () => {
     const { a, until } = start('redis-8', 2);
     for (const line of ['DEBUG ASM-TRIM-METHOD active -1', 'DEBUG POPULATE 50 {a}', 'TRIMSLOTS RANGES 1 9000 16383'])

@@ -249,6 +249,10 @@ export class SlotMigrations implements SlotMigrationApi, RunnerOwner {
   clusterChanged(): void {
     if (this.node.migration.isExecSuspended) return; // the step of the next tick calls this again
     for (const runner of this.runners) runner.step({ kind: 'Check' });
+    // After CLUSTER RESET or FORGET, the retry would import the slots from whichever node owns them by then.
+    for (const entry of this.entries)
+      if (entry.retryAt !== null && this.membership.cluster.node(entry.spec.sourceId) === null)
+        this.giveUp(entry, 'node deleted');
   }
 
   /** Called when a replica has acknowledged an offset. */
