@@ -38,7 +38,9 @@ export function extensionsFor(state: ClusterState, receiver: Node | Capabilities
     if (value === undefined || (family === 'valkey' && !(state.rules.clientDetails && isValkey))) continue;
     add(type, typeof value === 'number' ? Uint8Array.of(value >> 8, value) : Buffer.from(`${value}\0`, 'latin1'));
   }
-  for (const [id, until] of [...state.forgotten].slice(-MAX_FORGOTTEN_PER_PACKET)) {
+  // A node that was removed still pings us. As in Redis, it does not hear of later removals.
+  const bans = 'id' in receiver ? [...state.forgotten] : [];
+  for (const [id, until] of bans.slice(-MAX_FORGOTTEN_PER_PACKET)) {
     if (until < ctx.now || !isNodeId(id)) continue;
     const bytes = Buffer.alloc(ID_BYTES + TTL_BYTES);
     bytes.write(id, 'latin1');

@@ -110,7 +110,9 @@ function processUnknownSender(state: ClusterState, packet: Heartbeat, link: Link
   if (packet.type !== 'MEET') return onStrangerPing(state, packet.sender.senderId, address);
   acceptMeet(state, address, ctx);
   recordMeeting(state, packet.sender.senderId, address, ctx.now);
-  for (const entry of packet.body.entries) if (!state.table.get(entry.nodeId)) addFromGossip(state, entry, ctx);
+  // An entry with our address is our own ID from before a hard reset.
+  for (const entry of packet.body.entries)
+    if (!state.table.get(entry.nodeId) && !sameAddress(entry, state.me.address)) addFromGossip(state, entry, ctx);
 }
 
 /**

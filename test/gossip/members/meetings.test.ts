@@ -1,7 +1,8 @@
 /** A retry may complete CLUSTER MEET, but never undoes a later CLUSTER RESET or FORGET. 7001 meets 7002. */
 import { describe, expect, test } from 'vitest';
 import { PROFILES } from '../../../src/base/profiles.js';
-import { MESSAGE_FLAG } from '../../../src/gossip/bus/packet-layout.js';
+import type { Packet } from '../../../src/gossip/bus/packet-codec.js';
+import { FLAG, MESSAGE_FLAG } from '../../../src/gossip/bus/packet-layout.js';
 import { accept, knows, NODE_TIMEOUT, traceOf } from '../stage/fixtures.js';
 import { GossipSim } from '../stage/gossip-sim.js';
 import { idOf } from '../stage/lone-node.js';
@@ -43,10 +44,8 @@ function halfConnected(profile: string): GossipSim {
   return sim;
 }
 
-/** Delivers a MEET of 7001 on a new link. */
-function deliverMeet(sim: GossipSim, messageFlags: number): void {
+function deliverOnNewLink(sim: GossipSim, packet: Packet): void {
   sim.inject(7002, { kind: 'LinkAccepted', link: -99, remoteIp: '127.0.0.1', localIp: '127.0.0.1' });
-  const packet = heartbeatOf(7001, 'MEET', { messageFlags });
   sim.inject(7002, { kind: 'Received', link: -99, packet, byteCount: 2256 });
 }
 
@@ -95,7 +94,7 @@ describe.each(Object.keys(PROFILES))('%s', (profile) => {
       const sim = start(profile);
       stepUntil(sim, () => knows(sim, 7002, 2));
       accept(sim.admin(7002, command));
-      deliverMeet(sim, messageFlags);
+      deliverOnNewLink(sim, heartbeatOf(7001, 'MEET', { messageFlags }));
       expect(sizeOf(sim, 7002)).toBe(size);
     });
   });
@@ -136,4 +135,32 @@ test('under valkey-9, a link gets its node as soon as that node is known', () =>
   view.state.links.get(-99).senderId = view.b.id;
   receive(view, 'PONG', 'b');
   expect(view.b.inboundLink).toBe(-99);
+});
+
+function threeNodes(profile: string): GossipSim {
+  const sim = start(profile);
+  sim.addNode(7003, { profile: PROFILES[profile] });
+  sim.meet(7001, 7003);
+  sim.run(LATER_MS);
+  return sim;
+}
+
+test('a node does not learn its former ID from a MEET right after a hard reset', () => {
+  const sim = threeNodes('redis-7.0');
+  accept(sim.admin(7002, { ...RESET, hard: true }));
+  const packet = heartbeatOf(7001, 'MEET', {});
+  for (const port of [7002, 7003]) {
+    const { id, address } = sim.cluster(7001).node(idOf(port));
+    packet.body.entries.push({ nodeId: id, ...address, flags: FLAG.primary, pingSentSec: 0, pongReceivedSec: 0 });
+  }
+  deliverOnNewLink(sim, packet);
+  expect([7002, 7003].map((port) => sim.cluster(7002).node(idOf(port)) !== null)).toEqual([false, true]);
+});
+
+test.each(['redis-8', 'valkey-9'])('under %s, a forgotten node does not follow a later FORGET', (profile) => {
+  const sim = threeNodes(profile);
+  for (const port of [7001, 7002]) accept(sim.admin(port, forget(7003)));
+  accept(sim.admin(7001, forget(7002)));
+  sim.run(LATER_MS);
+  expect(sizeOf(sim, 7003)).toBe(3);
 });
