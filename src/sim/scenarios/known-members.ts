@@ -70,6 +70,18 @@ function meetIsLost(stage: Stage): void {
   stage.expectOnAll('seven nodes', '7', ({ table }) => String(table.size));
 }
 
+/** A new node is reset during its handshake, and the member that met it goes on pinging it. It must stay alone. */
+function resetInHandshake(stage: Stage): void {
+  const { sim } = stage;
+  const fresh = sim.addMachine(7007, CONF);
+  fresh.boot();
+  stage.at('7001', 'CLUSTER', 'MEET', fresh.address, '7007');
+  while (stage.view('7007').table.size === 1 && sim.violation === null) stage.pass(1);
+  stage.at('7007', 'CLUSTER', 'RESET');
+  stage.pass(10_000);
+  stage.expect('7007 is alone', stage.view('7007').table.size === 1);
+}
+
 /** The disk is full when nodes.conf is saved. The old file must stay intact, so that the node can restart. */
 function diskIsFull(stage: Stage): void {
   stage.fault({ kind: 'full', atMs: 0, machine: '7001', forMs: 3000, room: 0 });
@@ -119,5 +131,6 @@ export const KNOWN_MEMBER_BUGS: readonly KnownBug[] = [
   [21, 'redis-1604',   'a full disk leaves nodes.conf empty',                    diskIsFull],
   [22, 'redis-3599',   'a crash corrupts nodes.conf',                    powerFailsWhileSaving],
   [25, 'valkey-461',   'a lost MEET leaves a one-sided handshake',         meetIsLost],
+  [25, 'reset-in-handshake', 'a repeated MEET undoes CLUSTER RESET',     resetInHandshake],
   [26, 'valkey-4675',  'a node that gossips itself as forgotten crashes peers',  forgetsItself],
 ];
