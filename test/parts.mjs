@@ -277,6 +277,11 @@ export const PARTS = [
     release: ['--cases 2'],
     long: ['', '--nodes real', '--nodes real --profile valkey-9 --only safety'],
   }),
+  part('cluster-operator', "an operator's commands, beside real nodes", js('cluster/operator/run.mjs'), {
+    ci: ['--steps reuse:0 --steps forget:1:0 --steps del-node:3,meet:4:3'],
+    release: ['--cases 40', ...NEWER_PROFILES.map((profile) => `${profile} --cases 12`)],
+    long: ['--profile redis-7.0', ...NEWER_PROFILES].map((profile) => `${profile} --cases 120`),
+  }),
   part('cluster-gaps', 'gaps of the protocol that real servers share (downloads them)', js('cluster/gaps.mjs')),
   part('cluster-failovers', 'failovers under writers, accounting for each write', js('cluster/failovers/rounds.mjs'), {
     ci: ['--rounds 1'],

@@ -94,3 +94,15 @@ test('CLUSTER FAILOVER does not cover the writes of a rival primary, before or a
   failOver(stage, '7008');
   write(stage, '7005', `{${SECOND}}later`);
 });
+
+test('the data survives a TAKEOVER on an empty replica that never synced', () => {
+  const stage = start('repl-diskless-sync yes');
+  stage.at('7001', 'SET', FIRST, 'kept');
+  stage.at('7001', 'CONFIG', 'SET', 'repl-diskless-sync-delay', '5');
+  stage.at('7005', 'CLUSTER', 'REPLICATE', stage.id('7001'));
+  stage.pass(1500);
+  failOver(stage, '7005', 'TAKEOVER');
+  stage.waitForReplica('7005', SPLIT_MS);
+  stage.waitForAgreement(SPLIT_MS);
+  expect(stage.client('7002', 'GET', FIRST)).toBe('$4 kept');
+});

@@ -1,0 +1,24 @@
+/** The differences that the manual lists. Each needs its evidence in a log, and excuses only a part of the views. */
+
+/** Valkey logs this when it undoes RESET or FORGET (docs/PROFILES.md). After FORGET, its nodes then never settle. */
+export const VALKEY_MEET = 'Sending MEET packet';
+
+const withoutKeys = (view) => view.replace(/^\d+ keys/, '');
+const withoutPrimaries = (view) => withoutKeys(view).replaceAll(/replica of [^;]+/g, 'replica');
+const onlyMembers = (view) => withoutKeys(view).replaceAll(/ (primary|replica)[^;]*/g, '');
+
+/** The start of a row in docs/DIFFERENCES.md, sextet's log line, and the part of a view that must still be equal. */
+// biome-ignore format: a table
+const ROWS = [
+  ["A replica syncs from any node at its primary's address",  /Refusing to sync: /,                 withoutKeys],
+  ['A replica keeps following a primary that has itself',     /sub-replica/,                        withoutPrimaries],
+  ['A node whose address was taken by another node',          /mismatching sender ID.*election won/s, onlyMembers],
+  ['CLUSTER FAILOVER TAKEOVER on an empty replica',           /restarted without data/,             onlyMembers],
+];
+
+/** Returns the row that explains how two runs differ, or null. */
+export function rowFor(ours, real) {
+  const applies = ([, line, part]) =>
+    line.test(ours.log) && String(ours.views.map(part)) === String(real.views.map(part));
+  return ROWS.find(applies)?.[0] ?? null;
+}
