@@ -73,16 +73,25 @@ export class Cluster {
     if (options.isDurable) this.state.durable = new DurableState(this.state, saved?.durable);
   }
 
-  step(event: Event, clocks: Clocks): Effect[] {
+  /**
+   * With `mayDefer`, a step whose only result is a reply leaves its save to the caller. A pipeline of SETSLOT commands
+   * then costs one save, as in Redis.
+   */
+  step(event: Event, clocks: Clocks, mayDefer = false): Effect[] {
     const ctx = contextAt(clocks);
     detectStall(this.state, ctx);
     this.dispatch(event, ctx);
     if (this.state.healthIsStale) updateHealth(this.state, ctx);
-    const effects = ctx.effects(() => snapshot(this.state, ctx));
+    const effects = ctx.effects(() => snapshot(this.state, ctx), mayDefer);
     if (!this.state.profile.shardIds) return effects;
     for (const effect of effects)
       if (effect.kind === 'Log' && !effect.isVerbatim) effect.text = adaptLogLine(this.state, effect.text);
     return effects;
+  }
+
+  /** The content of nodes.conf, for a SaveBeforeReplies effect. */
+  saved(clocks: Clocks): SavedCluster {
+    return snapshot(this.state, contextAt(clocks));
   }
 
   replaceDecisions(decisions: Decisions): void {

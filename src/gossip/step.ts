@@ -99,6 +99,7 @@ export type DurableChange = 'stepped-down' | 'copy-discarded' | 'round-wanted' |
 
 export type Effect =
   | { kind: 'Save'; reasons: readonly string[]; durability: Durability; state: SavedCluster }
+  | { kind: 'SaveBeforeReplies' } // a `written` Save of whatever the state is by then; see `Cluster.step`
   | { kind: 'Connect'; link: LinkId; nodeId: NodeId; ip: string; busPort: number }
   | { kind: 'CloseLink'; link: LinkId } // no LinkDown follows: the core has already dropped the link
   // Encoded once for all links. A claim announces only the current slots, so the next claim on its link may replace it.
@@ -195,8 +196,10 @@ export class StepContext {
     if (this.durability === 'soon') this.durability = 'written';
   }
 
-  effects(snapshot: () => SavedCluster): Effect[] {
+  effects(snapshot: () => SavedCluster, mayDefer = false): Effect[] {
     if (this.saveReasons.length === 0) return this.collected;
+    if (mayDefer && this.durability === 'written' && this.collected.every(({ kind }) => kind === 'Reply'))
+      return [{ kind: 'SaveBeforeReplies' }, ...this.collected];
     return [
       { kind: 'Save', reasons: this.saveReasons, durability: this.durability, state: snapshot() },
       ...this.collected,

@@ -492,6 +492,11 @@ export class Node extends RespServer<Client, Handler> implements ClientOwner, Cl
     return { ownerOf: (slot) => cluster.slots.ownerOf(slot), myId, shardPrimaryId, promotionUnsubscribes };
   }
 
+  beforeReplies(run: () => void): void {
+    this.replyQueue.saveCluster = run;
+    this.host.endOfIteration(run);
+  }
+
   stalled(): void {
     this.interruptedReplies?.onStall();
   }

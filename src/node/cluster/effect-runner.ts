@@ -36,6 +36,8 @@ export interface ClusterHooks {
   hasSubscribers(sharded: boolean): boolean;
   /** The bytes are only valid during the call. */
   published(channel: Uint8Array, message: Uint8Array, sharded: boolean): void;
+  /** Calls `run` before the next reply is sent, and at the latest at the end of this event-loop iteration. */
+  beforeReplies(run: () => void): void;
   /** Called before a step that will detect a stall. */
   stalled(): void;
   /** Called after each step. Slot owners and node roles may have changed. */
@@ -73,6 +75,7 @@ export class EffectRunner {
   private held: HeldSend[] = [];
   heldBytes = 0;
   private isPromotionPending = false;
+  private isSaveDue = false;
   /** Callbacks to run once all pending durable saves have been fsynced. */
   private waiters: (() => void)[] = [];
   /** Why the last save failed, or null if a save has succeeded since. Set only in best-effort mode. */
@@ -88,6 +91,7 @@ export class EffectRunner {
     private readonly file: NodesFile,
     private readonly hooks: ClusterHooks,
     private readonly links: Links,
+    private readonly currentState: () => SavedCluster,
   ) {
     file.onSynced = () => {
       this.saveError = null;
@@ -106,6 +110,8 @@ export class EffectRunner {
     switch (effect.kind) {
       case 'Save':
         return this.save(effect);
+      case 'SaveBeforeReplies':
+        return this.saveBeforeReplies();
       case 'Send':
         return this.send(effect.links, effect.isClaim ? effect.packet : encodePacket(effect.packet));
       case 'SendMessages':
@@ -149,7 +155,19 @@ export class EffectRunner {
     }
   }
 
-  private save({ durability, state }: Extract<Effect, { kind: 'Save' }>): void {
+  private saveBeforeReplies(): void {
+    if (this.isSaveDue) return;
+    this.isSaveDue = true;
+    this.hooks.beforeReplies(() => this.saveIfDue());
+  }
+
+  private saveIfDue(): void {
+    if (!this.isSaveDue) return;
+    this.isSaveDue = false;
+    this.save({ durability: 'written', state: this.currentState() });
+  }
+
+  private save({ durability, state }: Pick<Extract<Effect, { kind: 'Save' }>, 'durability' | 'state'>): void {
     const { file } = this;
     if (this.unsaved !== null) this.unsaved = state;
     else if (durability === 'soon') file.writeSoon(state);
@@ -261,6 +279,7 @@ export class EffectRunner {
   }
 
   finish(): void {
+    this.saveIfDue();
     this.attempt(() => {
       this.retrySave({ isLastTry: true });
       this.file.finish();

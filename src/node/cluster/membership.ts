@@ -32,7 +32,7 @@ import type { Config } from '../config/config.js';
 import { busPortOf, checkAnnounceIp, isAnnounceable, mainPortOf } from '../config/announced.js';
 import { MessageOutbox } from './message-outbox.js';
 import { NodesFile } from './nodes-file.js';
-import { type ClusterHooks, EffectRunner } from './effect-runner.js';
+import { type ClusterHooks, EffectRunner, type Links } from './effect-runner.js';
 
 /** The estimated memory usage of an idle link, in bytes. Clients use the same estimate. */
 const LINK_BYTES = 2048;
@@ -128,11 +128,12 @@ export class Membership {
   ) {
     this.outbox = new MessageOutbox(host, (batch, isLast) => this.sendMessages(batch, isLast));
     this.busPort = busPortOf(config);
-    this.effectRunner = new EffectRunner(host, config, file, hooks, {
+    const links: Links = {
       connect: (id, ip, busPort) => this.connect(id, ip, busPort),
       close: (id) => this.close(id),
       linkOf: (id) => this.links.get(id)?.link ?? null,
-    });
+    };
+    this.effectRunner = new EffectRunner(host, config, file, hooks, links, () => cluster.saved(this.clocks));
     this.effectRunner.retriesSaves = () => config.durability === 'quorum' && !file.requiresLog(true);
   }
 
@@ -316,7 +317,7 @@ export class Membership {
     this.outbox.flush();
     const { clocks } = this;
     if (isTickOverdue(this.cluster.view, Math.floor(clocks.nowMs))) this.hooks.stalled();
-    const effects = this.cluster.step(event, clocks);
+    const effects = this.cluster.step(event, clocks, event.kind === 'AdminCommand' && event.command.name === 'SETSLOT');
     this.onStep?.(event, effects);
     this.effectRunner.run(effects);
     return effects;

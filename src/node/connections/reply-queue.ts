@@ -70,6 +70,8 @@ export class ReplyQueue {
   sentBytes = 0;
   /** The number of socket writes (`total_writes_processed` in INFO). */
   writes = 0;
+  /** A one-shot hook that writes this iteration's changes to nodes.conf before anything is sent. */
+  saveCluster: (() => void) | null = null;
   /** A one-shot hook that writes this iteration's changes to the AOF before anything is sent. */
   writeAof: (() => void) | null = null;
   /** A one-shot hook that sends this iteration's changes to the replicas, after the AOF and before any reply. */
@@ -274,10 +276,11 @@ export class ReplyQueue {
     else if (this.write(to, part) > 0) this.isBufferRetained = true;
   }
 
-  /** Runs the AOF and replication hooks. Code that writes directly to a link must call this first. */
+  /** Runs the one-shot hooks. Code that writes directly to a link must call this first. */
   prepare(): void {
-    const { writeAof, replicate } = this;
-    this.writeAof = this.replicate = null;
+    const { saveCluster, writeAof, replicate } = this;
+    this.saveCluster = this.writeAof = this.replicate = null;
+    saveCluster?.();
     writeAof?.();
     replicate?.();
   }
@@ -288,7 +291,7 @@ export class ReplyQueue {
 
   /** Writes to the socket, and returns the number of bytes that are queued there. */
   transmit(to: Recipient, bytes: Buffer): number {
-    if (this.writeAof !== null || this.replicate !== null) this.prepare();
+    if (this.writeAof !== null || this.replicate !== null || this.saveCluster !== null) this.prepare();
     this.sentBytes += bytes.length;
     to.sentBytes += bytes.length;
     this.writes++;
