@@ -145,6 +145,8 @@ export class Terminal {
 export interface ProgressIndicator extends Progress {
   /** Shows a progress bar for `count` of `total` units of work. */
   bar(label: string, count: number, total: number): void;
+  /** Hides the indicator until the next step, so that a line can be printed. */
+  clear(): void;
   done(): void;
 }
 
@@ -198,9 +200,14 @@ class Spinner implements ProgressIndicator {
     this.draw();
   }
 
+  clear(): void {
+    this.text = '';
+    this.err.write(CLEAR_LINE);
+  }
+
   done(): void {
     clearInterval(this.timer);
-    this.err.write(CLEAR_LINE);
+    this.clear();
   }
 
   private draw(): void {
@@ -234,6 +241,8 @@ class PlainProgress implements ProgressIndicator {
   note(text: string): void {
     this.err.write(`${escapeControls(text)}\n`);
   }
+
+  clear(): void {}
 
   done(): void {}
 }

@@ -7,7 +7,7 @@ import {
   migrateSlots,
   openSlots,
 } from '../slots/slot-migration.js';
-import { moveAtomically } from '../tools/admin/atomic-move.js';
+import { moveAtomically } from './atomic-move.js';
 import { SextetError } from './error.js';
 import { bytesOf, type CommandRunner, executeAll, listOf } from './connection.js';
 import type { TestClusterNode } from './cluster-node.js';

@@ -114,6 +114,27 @@ export function describeDispute({ viewer, about, what }: Dispute): string {
   return `${viewer.port} ${DESCRIPTIONS[what]} ${about.port}`;
 }
 
+/**
+ * Returns the disputes about members, roles and slots, whatever the state of the links. A Redis node ignores all claims
+ * to a slot that it imports, so its view of such a slot does not count.
+ */
+export function layoutDisputesOf(views: readonly View[]): Dispute[] {
+  const members = views.flatMap(({ lines, viewer }) => lines.get(viewer) ?? []);
+  return members.flatMap((viewer, i) => {
+    const imported = new Set(viewer.moves.flatMap(({ slot, way }) => (way === 'from' ? slot : [])));
+    const settled = ({ slots }: NodeLine): readonly SlotRange[] =>
+      imported.size === 0 ? slots : rangesOf(slotsIn(slots).filter((slot) => !imported.has(slot)));
+    return members.flatMap((about): Dispute[] => {
+      const seen = views[i]?.lines.get(about.id);
+      if (seen === undefined || seen.flags.includes('handshake')) return [{ viewer, about, what: 'unknown' }];
+      if (seen.role !== about.role || seen.primaryId !== about.primaryId) return [{ viewer, about, what: 'role' }];
+      return seen.role !== 'primary' || sameRanges(settled(seen), settled(about))
+        ? []
+        : [{ viewer, about, what: 'slots' }];
+    });
+  });
+}
+
 function sameRanges(a: readonly SlotRange[], b: readonly SlotRange[]): boolean {
   return a.length === b.length && a.every(({ from, to }, i) => from === b[i]?.from && to === b[i]?.to);
 }

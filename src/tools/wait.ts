@@ -10,7 +10,16 @@ import { realMonotonicMs, realTimeout } from '../server/real-timers.js';
 export interface PollOptions {
   readonly everyMs: number;
   readonly atMostMs: number;
+  /** Default: real time. */
+  readonly clock?: Clock;
 }
+
+export interface Clock {
+  now(): number;
+  sleep(ms: number): Promise<void>;
+}
+
+const REAL_CLOCK: Clock = { now: realMonotonicMs, sleep: pause };
 
 export function pause(ms: number): Promise<void> {
   return new Promise((resolve) => realTimeout(ms, resolve, { ref: true }));
@@ -18,12 +27,13 @@ export function pause(ms: number): Promise<void> {
 
 /** Calls `poll` until it returns a non-null value. Returns that value, or null on timeout. */
 export async function until<T>(poll: () => Promise<T | null>, options: PollOptions): Promise<T | null> {
-  const deadline = realMonotonicMs() + options.atMostMs;
+  const { everyMs, atMostMs, clock = REAL_CLOCK } = options;
+  const deadline = clock.now() + atMostMs;
   for (;;) {
     const found = await poll();
     if (found !== null) return found;
-    if (realMonotonicMs() + options.everyMs > deadline) return null;
-    await pause(options.everyMs);
+    if (clock.now() + everyMs > deadline) return null;
+    await clock.sleep(everyMs);
   }
 }
 

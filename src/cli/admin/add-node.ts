@@ -1,25 +1,28 @@
 /** `sextet add-node`: starts another node in the local cluster, or joins a running server to another cluster. */
 import { formatAddress } from '../../client/address.js';
-import { addMember, withMembersLocked } from '../../tools/admin/local-members.js';
-import { joinCluster, leastReplicatedPrimary, replicate } from '../../tools/admin/membership.js';
-import { findNode, primariesOf, requireReachable } from '../../tools/admin/operations.js';
+import { addNode, choosePrimary } from '../../tools/admin/changes.js';
+import { addMember, startStopped, withMembersLocked } from '../../tools/admin/local-members.js';
+import { primariesOf } from '../../tools/admin/operations.js';
 import {
   isReachable,
   type LocalTarget,
   type ReachableNode,
   type Survey,
-  type Target,
   withSurvey,
 } from '../../tools/admin/survey.js';
+import type { Endpoint } from '../../tools/net/access.js';
+import { SLOT_COUNT } from '../../tools/plan.js';
+import type { Member } from '../../tools/up/cluster-directory.js';
 import { serverCommand } from '../../tools/up/launch.js';
-import type { Progress } from '../../tools/up/manager.js';
+import { LOCALHOST } from '../../tools/up/ports.js';
 import { firstFew, UserError } from '../../tools/user-error.js';
 import { currentShell, formatCommand } from '../cluster/shell-command.js';
 import { NO_COLOR_OPTION } from '../common-options.js';
-import { namedServer, parseServer, SERVER_OPTIONS } from '../endpoints.js';
+import { isAddress, namedServer, parseServer, SERVER_OPTIONS } from '../endpoints.js';
 import { endpointOf, execServers, refuseDevelopment, withKnownSettings } from '../servers.js';
 import { flagOption, type ParsedOptions, type Subcommand, stringOption, UsageError } from '../subcommand.js';
 import type { Terminal } from '../terminal.js';
+import { withOperator } from './operator.js';
 import { atMostOneAddress, CLUSTER_OPTION, targetOf } from './target.js';
 
 const OPTIONS = {
@@ -47,87 +50,96 @@ export const addNodeCommand: Subcommand<typeof OPTIONS> = {
 
 interface Added {
   readonly label: string;
-  readonly primary: ReachableNode | null;
+  /** The name of its primary. */
+  readonly primary: string | null;
 }
 
 async function runAddNode(options: AddNodeOptions, terminal: Terminal, root: string): Promise<number> {
   const [address] = options.args;
   const named = namedServer(options.cluster, options);
-  if (address !== undefined && named === null && execServers(options).length === 0)
+  if (address !== undefined && isAddress(address) && named === null && execServers(options).length === 0)
     throw new UsageError('use --cluster to name the cluster that the server at this address should join');
   refuseDevelopment(named, options, root);
   const target = await targetOf(named, options, root);
-  const { label, primary } = await terminal.withProgress((progress) => {
-    if (!('dir' in target)) return addRunning(target, address, options, progress);
-    if (address === undefined)
-      return withMembersLocked(target.dir, (locked) => addLocal(locked, options, root, progress));
-    throw new UserError(
-      `The cluster in ${target.dir.displayPath} starts its own nodes. Omit the address. ` +
-        'To add other servers, start a cluster with "up --dir" in another directory, and give that --dir only to ' +
-        '"up" and "down".',
-    );
-  });
+  const { label, primary } = await ('dir' in target
+    ? withMembersLocked(target.dir, (locked) => addLocal(locked, options, root, terminal))
+    : addRunning(target, options, terminal));
   const rebalance =
     'dir' in target
       ? formatCommand(currentShell(root), 'rebalance', target.dir.path)
       : `${terminal.program} rebalance ${formatAddress(target.address)}`;
   terminal.print(
     primary
-      ? `Added ${label} as a replica of ${primary.member.name}.`
+      ? `Added ${label} as a replica of ${primary}.`
       : `Added ${label} as a primary without slots. Run "${rebalance}" to give it a share.`,
   );
   return 0;
 }
 
-/** Returns the primary that the new node will replicate, or null if the new node is a primary. */
-function choosePrimary(survey: Survey, { replica, replicaOf }: AddNodeOptions): ReachableNode | null {
-  if (replicaOf !== null) {
-    const node = requireReachable(findNode(survey, replicaOf));
-    if (node.line.role === 'primary') return node;
-    throw new UserError(`${node.member.name} is a replica. Name a primary`);
-  }
-  if (!survey.isStandalone) return replica ? leastReplicatedPrimary(survey) : null;
-  const [primary] = primariesOf(survey);
-  if (primary) return primary;
-  throw new UserError('None of the servers is a primary');
-}
-
-async function addRunning(
-  target: Target,
-  address: string | undefined,
-  options: AddNodeOptions,
-  progress: Progress,
-): Promise<Added> {
+async function addRunning(target: Endpoint, options: AddNodeOptions, terminal: Terminal): Promise<Added> {
+  const [address] = options.args;
   if (address === undefined) throw new UsageError('expected the address of the server to add');
   const endpoint = await endpointOf(await withKnownSettings(parseServer(address, options), options));
-  return withSurvey(target, async (survey) => {
-    if (survey.isStandalone)
-      throw new UserError('The server in --cluster is not in cluster mode. Use REPLICAOF to add a replica');
-    const primary = choosePrimary(survey, options);
-    await joinCluster(survey, endpoint, primary, progress);
-    return { label: formatAddress(endpoint.address), primary };
-  });
+  const primary = await withOperator(target, terminal, (operator) => addNode(operator, endpoint, options));
+  return { label: formatAddress(endpoint.address), primary };
 }
 
+/** With the name of a node that an earlier run has started, this completes that run. */
 async function addLocal(
   target: LocalTarget,
   options: AddNodeOptions,
   root: string,
-  progress: Progress,
+  terminal: Terminal,
 ): Promise<Added> {
-  const { dir } = target;
-  const primary = await withSurvey(target, (survey) => {
-    if (survey.nodes.every(isReachable)) return choosePrimary(survey, options);
-    const up = formatCommand(currentShell(root), 'up', dir.path);
+  const { dir, description } = target;
+  const [name] = options.args;
+  const started = description.members.find((one) => one.name === name && one.isAdded && !description.standalone);
+  if (name !== undefined && started === undefined) {
     throw new UserError(
-      `All nodes must be running. Run "${up}" first.\n${firstFew(survey.nodes.flatMap(({ failure }) => failure ?? []))}`,
-    );
-  });
-  const member = await addMember(target, primary?.member ?? null, serverCommand(root, process.env), progress);
-  if (primary && !target.description.standalone) {
-    await withSurvey({ dir, description: dir.describe() ?? target.description }, (survey) =>
-      replicate(requireReachable(findNode(survey, member.name)), primary, survey.nodes.filter(isReachable), progress),
+      `The cluster in ${dir.displayPath} starts its own nodes. Omit the address. ` +
+        'To add other servers, start a cluster with "up --dir" in another directory, and give that --dir only to ' +
+        '"up" and "down".',
     );
   }
-  return { label: `${member.name} on port ${member.port}`, primary };
+  const command = (words: string): string => formatCommand(currentShell(root), words, dir.path);
+  const server = serverCommand(root, process.env);
+  const primary = await withSurvey(target, (survey) => {
+    requireRunning(survey, command('up'));
+    return started ? null : localPrimaryOf(survey, options);
+  });
+  const flags = primary ? ` --replica-of ${primary.member.name}` : '';
+  const adviceFor = (member: Member): string =>
+    started ? 'Run the command again' : `To complete this, run "${command(`add-node ${member.name}${flags}`)}"`;
+  const member = await terminal.withProgress((progress) =>
+    started
+      ? startStopped(dir, server, progress).then(() => started)
+      : addMember(target, primary?.member ?? null, server, progress, adviceFor),
+  );
+  const label = `${member.name} on port ${member.port}`;
+  if (description.standalone) return { label, primary: primary?.member.name ?? null };
+  const endpoint = {
+    address: { host: LOCALHOST, port: member.port },
+    key: { user: null, ...dir.loginOf(description) },
+  };
+  const role = primary ? { replica: true, replicaOf: primary.member.name } : options;
+  const grown = { dir, description: dir.describe() ?? description };
+  const joining = withOperator(grown, terminal, (operator) => addNode(operator, endpoint, role), adviceFor(member));
+  return { label, primary: await joining };
+}
+
+/** A stopped node starts again with the new one. For a primary with slots, that must be the user's decision. */
+function requireRunning(survey: Survey, up: string): void {
+  const down = survey.nodes.filter((node) => !isReachable(node));
+  const isServed = survey.isStandalone ? primariesOf(survey).length > 0 : survey.slotsCovered === SLOT_COUNT;
+  if (down.length === 0 || (isServed && down.every(({ pid }) => pid === null))) return;
+  throw new UserError(
+    `All nodes must be running. Run "${up}" first.\n${firstFew(down.flatMap(({ failure }) => failure ?? []))}`,
+  );
+}
+
+function localPrimaryOf(survey: Survey, options: AddNodeOptions): ReachableNode | null {
+  if (!survey.isStandalone || options.replicaOf !== null) return choosePrimary(survey, options);
+  const [primary] = primariesOf(survey);
+  if (primary) return primary;
+  throw new UserError('None of the servers is a primary');
 }

@@ -1,9 +1,8 @@
 /** `sextet failover`: promotes a replica, in a cluster or between standalone servers. */
 import { formatAddress } from '../../client/address.js';
 import { fieldOf } from '../../client/info.js';
-import { failOver, reopenSlots, replicaToPromote } from '../../tools/admin/failover.js';
-import { findNode } from '../../tools/admin/operations.js';
-import { isReachable, withSurvey } from '../../tools/admin/survey.js';
+import { promote } from '../../tools/admin/changes.js';
+import { isReachable } from '../../tools/admin/survey.js';
 import { formatRanges, rangesOf } from '../../tools/plan.js';
 import { PRIMARY_NAME, sentinelsOf } from '../../tools/sentinel/local.js';
 import { repointStopped } from '../../tools/up/standalone.js';
@@ -12,6 +11,7 @@ import { NO_COLOR_OPTION } from '../common-options.js';
 import { SERVER_OPTIONS } from '../endpoints.js';
 import { flagOption, type ParsedOptions, type Subcommand } from '../subcommand.js';
 import type { Terminal } from '../terminal.js';
+import { withOperator } from './operator.js';
 import { CLUSTER_OPTION, exactlyOneNode, managedBySentinels, refuseStopped, targetOfNode } from './target.js';
 
 const OPTIONS = {
@@ -41,22 +41,20 @@ async function runFailover(options: ParsedOptions<typeof OPTIONS>, terminal: Ter
   const [sentinel] = 'dir' in target ? sentinelsOf(target.description) : [];
   if (sentinel !== undefined) throw managedBySentinels(PRIMARY_NAME, sentinel.port);
   const mode = options.takeover ? 'takeover' : options.force ? 'force' : 'coordinated';
-  await withSurvey(target, async (survey) => {
-    const replica = replicaToPromote(survey, findNode(survey, reference));
-    await terminal.withProgress((progress) => {
-      progress.step(`promoting ${replica.member.name}`);
-      return failOver(survey, replica, mode);
-    });
-    if ('dir' in target && survey.isStandalone) {
-      const stopped = survey.nodes.filter((node) => !isReachable(node)).map(({ member }) => member);
-      repointStopped(target.dir, stopped, Number(fieldOf(replica.info, 'master_port')), replica.member);
-    }
-    terminal.print(`${replica.member.name} took over from ${nameOf(replica.line.primaryId, survey.nodes)}.`);
-    const slots = await reopenSlots(survey, replica);
-    if (slots.length === 0) return;
-    const address = formatAddress({ host: replica.host, port: replica.member.port });
-    terminal.print(`It also took over the unfinished migration of these slots: ${formatRanges(rangesOf(slots))}.`);
-    terminal.print(`To gather each slot's keys on one node, run "sextet cli --cluster fix ${address}".`);
-  });
+  const { survey, replica, reopened } = await withOperator(
+    target,
+    terminal,
+    (operator) => promote(operator, reference, mode),
+    'After a promotion, "sextet cli --cluster fix ADDRESS --cluster-search-multiple-owners" completes any open slots',
+  );
+  if ('dir' in target && survey.isStandalone) {
+    const stopped = survey.nodes.filter((node) => !isReachable(node)).map(({ member }) => member);
+    repointStopped(target.dir, stopped, Number(fieldOf(replica.info, 'master_port')), replica.member);
+  }
+  terminal.print(`${replica.member.name} took over from ${nameOf(replica.line.primaryId, survey.nodes)}.`);
+  if (reopened.length === 0) return 0;
+  const address = formatAddress({ host: replica.host, port: replica.member.port });
+  terminal.print(`It also took over the unfinished migration of these slots: ${formatRanges(rangesOf(reopened))}.`);
+  terminal.print(`To gather each slot's keys on one node, run "sextet cli --cluster fix ${address}".`);
   return 0;
 }

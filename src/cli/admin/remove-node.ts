@@ -1,18 +1,15 @@
 /** `sextet remove-node`: moves a node's slots and replicas to other primaries, and removes it from its cluster. */
 import { fieldOf, keyCountsOf, parseInfo } from '../../client/info.js';
+import { removeNode } from '../../tools/admin/changes.js';
 import { removeMember, withMembersLocked } from '../../tools/admin/local-members.js';
-import { leaveCluster } from '../../tools/admin/membership.js';
-import { findNode, waitForAgreement } from '../../tools/admin/operations.js';
-import { planDrain } from '../../tools/admin/rebalance-plan.js';
-import { ownersOf } from '../../tools/admin/reshard.js';
-import { isReachable, type Survey, type SurveyedNode, type Target, withSurvey } from '../../tools/admin/survey.js';
+import { findNode, Refusal } from '../../tools/admin/operations.js';
+import { isReachable, type Survey, type SurveyedNode, type Target } from '../../tools/admin/survey.js';
 import { sentinelsOf, serversOf } from '../../tools/sentinel/local.js';
-import { UserError } from '../../tools/user-error.js';
 import { NO_COLOR_OPTION } from '../common-options.js';
 import { SERVER_OPTIONS } from '../endpoints.js';
 import type { ParsedOptions, Subcommand } from '../subcommand.js';
 import type { Terminal } from '../terminal.js';
-import { SlotMover } from './slot-mover.js';
+import { withOperator } from './operator.js';
 import { CLUSTER_OPTION, exactlyOneNode, targetOfNode } from './target.js';
 
 const OPTIONS = { cluster: CLUSTER_OPTION, ...SERVER_OPTIONS, noColor: NO_COLOR_OPTION };
@@ -50,54 +47,39 @@ async function runRemoveNode(
 }
 
 async function remove(target: Target, reference: string, terminal: Terminal): Promise<SurveyedNode> {
-  const node = await withSurvey(target, async (survey) => {
+  let down: readonly SurveyedNode[] = [];
+  const find = (survey: Survey): SurveyedNode => {
     const left = (survey.left ?? []).map((contact): SurveyedNode => ({ ...contact, line: null, usage: null }));
     const leaving = findNode({ ...survey, nodes: [...survey.nodes, ...left] }, reference);
     if (left.includes(leaving)) requireNoOwnKeys(leaving);
-    checkRemovable(survey, leaving, 'dir' in target, terminal);
-    if (!survey.isStandalone) await waitForAgreement(survey.nodes.filter(isReachable));
-    return { ...leaving, isStandalone: survey.isStandalone };
-  });
-  if (node.isStandalone) return node;
-  if (node.line?.role === 'primary' && node.line.slots.length + node.line.moves.length > 0) {
-    const mover = new SlotMover(target, terminal);
-    await mover.finishOpenSlots();
-    await mover.move((survey) => {
-      const owners = ownersOf(survey);
-      const others = owners.filter(({ id }) => id !== node.id);
-      if (others.length === 0)
-        throw new UserError(`${node.member.name} is the only primary, so its slots have nowhere to go`);
-      return owners.filter(({ id }) => id === node.id).flatMap((leaving) => planDrain(leaving, others));
-    });
-  }
-  await terminal.withProgress((progress) =>
-    withSurvey(target, (survey) =>
-      leaveCluster(survey, survey.nodes.find(({ member }) => member.name === node.member.name) ?? node, progress),
-    ),
-  );
-  return node;
+    checkRemovable(survey, leaving, 'dir' in target);
+    down = survey.nodes.filter((node) => node !== leaving && !isReachable(node));
+    return leaving;
+  };
+  const removed = await withOperator(target, terminal, (operator) => removeNode(operator, { find }));
+  for (const { member } of down)
+    terminal.printError(`${member.name} is unreachable. If it returns, it will bring ${removed.member.name} back.`);
+  return removed;
 }
 
 /** The keys of a node that has left cannot move to the others, and it may have their only copy. */
 function requireNoOwnKeys({ member, info, failure }: SurveyedNode): void {
-  if (failure !== null)
-    throw new UserError(`${failure}, and it may have keys that the cluster lacks. Restart it first`);
+  if (failure !== null) throw new Refusal(`${failure}, and it may have keys that the cluster lacks. Restart it first`);
   if (fieldOf(info, 'role') === 'slave' || keyCountsOf(parseInfo(info)).size === 0) return;
-  throw new UserError(
+  throw new Refusal(
     `${member.name} is not in the cluster, but has keys. To discard them, send FLUSHALL to port ${member.port} and try again`,
   );
 }
 
-function checkRemovable(survey: Survey, leaving: SurveyedNode, isLocal: boolean, terminal: Terminal): void {
+function checkRemovable(survey: Survey, leaving: SurveyedNode, isLocal: boolean): void {
   const { name } = leaving.member;
   const others = survey.nodes.filter((node) => node !== leaving);
   if (survey.isStandalone && !isLocal)
-    throw new UserError(`${name} is not in cluster mode. Use REPLICAOF NO ONE to detach a replica`);
-  if (others.length === 0) throw new UserError(`${name} is the only node`);
+    throw new Refusal(`${name} is not in cluster mode. Use REPLICAOF NO ONE to detach a replica`);
+  if (others.length === 0) throw new Refusal(`${name} is the only node`);
   if (survey.isStandalone && !others.some(({ line }) => line?.role === 'primary'))
-    throw new UserError(`${name} cannot be removed unless another node is the primary. Fail over first`);
-  for (const { failure, member } of others.filter((node) => !isReachable(node))) {
-    if (isLocal) throw new UserError(`${failure}. All other nodes must be running, so that they can forget ${name}`);
-    terminal.printError(`${member.name} is unreachable. If it returns, it will bring ${name} back.`);
-  }
+    throw new Refusal(`${name} cannot be removed unless another node is the primary. Fail over first`);
+  const down = others.find((node) => !isReachable(node));
+  if (down && isLocal)
+    throw new Refusal(`${down.failure}. All other nodes must be running, so that they can forget ${name}`);
 }

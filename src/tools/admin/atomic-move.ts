@@ -1,21 +1,16 @@
-/**
- * Moves slots with Valkey's or Redis' atomic slot migration, for `sextet rebalance` and the embedded cluster. Both fall
- * back to moving key by key (slots/slot-migration.ts) where the nodes cannot do it.
- */
-import { parseInfo } from '../../client/info.js';
+/** Moves slots with Valkey's or Redis' atomic slot migration, where both nodes can do that. */
 import { isDurable } from '../../client/durability.js';
-import { parseClusterNodes } from '../../client/cluster-nodes.js';
+import { type Reply, ReplyError } from '../../resp/reply-reader.js';
 import { rangeArguments, rangesText } from '../../slots/atomic/dialect.js';
-import { bitmapOf, rangesIn } from '../../slots/slot-set.js';
+import { sleep } from '../net/client-host.js';
+import { withoutArguments } from '../net/errors.js';
+import { arrayOf } from '../net/reply-decoder.js';
+import { rangesOf } from '../plan.js';
+import { ask, infoOf, ownLineOf, send, waitUntil } from './operations.js';
+import type { Transfer } from './rebalance-plan.js';
+import type { ReachableNode } from './survey.js';
 
-export interface AtomicMove {
-  readonly slots: readonly number[];
-  readonly targetId: string;
-  /** Sends a command. An error reply rejects. */
-  send(node: 'source' | 'target', args: string[]): Promise<unknown>;
-  /** Waits before the next look at the migration's state. */
-  pause(): Promise<void>;
-}
+type AtomicMove = Transfer<ReachableNode>;
 
 export type AtomicResult = { kind: 'moved' } | { kind: 'unavailable' | 'failed'; reason: string };
 
@@ -25,74 +20,89 @@ const MAX_RETRIES = 3;
 /** Failures before any key was sent. A Valkey source can log in to its target only if it has `masterauth`. */
 const REFUSALS = ['Received error during handshake', 'Failed to AUTH'];
 
+const POLL_INTERVAL_MS = 10;
+const ENDED = ['success', 'failed', 'cancelled', 'completed', 'canceled'];
+
 /** `unavailable` means that the caller should move the slots key by key. */
 export async function moveAtomically(move: AtomicMove): Promise<AtomicResult> {
   const result = await attempt(move);
-  if (result.kind !== 'unavailable') return result;
-  const info = parseInfo(String(await move.send('source', ['INFO', 'replication'])));
-  if (!isDurable(info)) return result;
+  if (result.kind !== 'unavailable' || !isDurable(await infoOf(move.from, 'replication'))) return result;
   return { kind: 'failed', reason: `'durability quorum' allows only atomic migration: ${result.reason}` };
 }
 
-function unavailable(cause: unknown): AtomicResult {
-  return { kind: 'unavailable', reason: cause instanceof Error ? cause.message : String(cause) };
+/**
+ * Waits for the migrations that an earlier run has left running on a node, and returns true if there were any. Redis
+ * would retry a failed import until it is cancelled.
+ */
+export async function awaitRunningMoves(node: ReachableNode): Promise<boolean> {
+  const protocol = await protocolOf(node);
+  if (protocol === null) return false;
+  let hasWaited = false;
+  await waitUntil(node, 'the end of an earlier slot migration', async () => {
+    const listing = protocol === 'valkey' ? ['GETSLOTMIGRATIONS'] : ['MIGRATION', 'STATUS', 'ALL'];
+    const jobs = recordsIn(await ask(node, 'CLUSTER', ...listing));
+    for (const job of jobs.filter((one) => one.get('state') === 'failed' && one.get('operation') === 'import'))
+      await ask(node, 'CLUSTER', 'MIGRATION', 'CANCEL', 'ID', job.get('id') ?? '');
+    const isRunning = jobs.some((job) => !ENDED.includes(job.get('state') ?? ''));
+    hasWaited ||= isRunning;
+    return isRunning ? [`${node.member.name} is migrating slots`] : [];
+  });
+  return hasWaited;
+}
+
+function unavailable(reason: string): AtomicResult {
+  return { kind: 'unavailable', reason };
 }
 
 async function attempt(move: AtomicMove): Promise<AtomicResult> {
-  const { slots, targetId, send } = move;
-  if (slots.length === 0) return { kind: 'moved' };
-  const ranges = rangesIn(bitmapOf(slots));
-  const bounds = rangeArguments(ranges);
-  const protocols = await Promise.all([protocolOf(move, 'source'), protocolOf(move, 'target')]);
-  if (protocols[0] === null || protocols[0] !== protocols[1]) return unavailable(NO_PROTOCOL);
-  // A node refuses to start while any slot is open. Moving key by key completes such a slot.
-  if (protocols[0] === 'redis') {
-    return send('target', ['CLUSTER', 'MIGRATION', 'IMPORT', ...bounds]).then(
-      (id) => awaitImport(move, String(id)),
-      unavailable,
-    );
-  }
-  const command = ['CLUSTER', 'MIGRATESLOTS', 'SLOTSRANGE', ...bounds, 'NODE', targetId];
-  return send('source', command).then(() => awaitExport(move, rangesText(ranges)), unavailable);
+  const { from, to, slots } = move;
+  const [protocol, other] = await Promise.all([protocolOf(from), protocolOf(to)]);
+  if (protocol === null || protocol !== other) return unavailable(NO_PROTOCOL);
+  // A node refuses to start while any slot is open.
+  const lines = await Promise.all([ownLineOf(from), ownLineOf(to)]);
+  if (lines.some(({ moves }) => moves.length > 0)) return unavailable('a slot is open');
+  const ranges = rangesOf(slots);
+  const reply = await (protocol === 'redis'
+    ? ask(to, 'CLUSTER', 'MIGRATION', 'IMPORT', ...rangeArguments(ranges))
+    : ask(from, 'CLUSTER', 'MIGRATESLOTS', 'SLOTSRANGE', ...rangeArguments(ranges), 'NODE', to.id));
+  if (reply instanceof ReplyError) return unavailable(withoutArguments(reply));
+  return protocol === 'redis' ? awaitImport(to, String(reply)) : awaitExport(move, rangesText(ranges));
 }
 
-async function protocolOf({ send }: AtomicMove, node: 'source' | 'target'): Promise<'valkey' | 'redis' | null> {
-  const nodes = String(await send(node, ['CLUSTER', 'NODES']));
-  const reply = await send(node, ['COMMAND', 'INFO', 'cluster|migrateslots', 'cluster|migration']).catch(() => []);
-  const [valkey, redis] = Array.isArray(reply) ? reply : [];
-  if (parseClusterNodes(nodes).some(({ moves }) => moves.length > 0)) return null;
+async function protocolOf(node: ReachableNode): Promise<'valkey' | 'redis' | null> {
+  const [valkey, redis] = arrayOf(await ask(node, 'COMMAND', 'INFO', 'cluster|migrateslots', 'cluster|migration'));
   if (Array.isArray(valkey)) return 'valkey';
   return Array.isArray(redis) ? 'redis' : null;
 }
 
-async function awaitExport({ send, pause }: AtomicMove, slots: string): Promise<AtomicResult> {
-  const jobAt = async (node: 'source' | 'target', operation: string) =>
-    recordsIn(await send(node, ['CLUSTER', 'GETSLOTMIGRATIONS'])).find(
+async function awaitExport({ from, to }: AtomicMove, slots: string): Promise<AtomicResult> {
+  const jobAt = async (node: ReachableNode, operation: string): Promise<Map<string, string> | undefined> =>
+    recordsIn(await ask(node, 'CLUSTER', 'GETSLOTMIGRATIONS')).find(
       (job) => job.get('operation') === operation && job.get('slot_ranges') === slots,
     );
   for (;;) {
     // A source that has lost its last slot becomes a replica, and Valkey forgets its jobs when it loads the new data.
-    const job = (await jobAt('source', 'EXPORT').catch(() => undefined)) ?? (await jobAt('target', 'IMPORT'));
+    const job = (await jobAt(from, 'EXPORT')) ?? (await jobAt(to, 'IMPORT'));
     const state = job?.get('state') ?? 'failed';
     const reason = job === undefined ? 'neither node lists the migration' : job.get('message') || state;
     if (state === 'success') return { kind: 'moved' };
     if (state === 'failed' || state === 'cancelled') return failure(reason);
-    await pause();
+    await sleep(from.connection.host, POLL_INTERVAL_MS);
   }
 }
 
-async function awaitImport({ send, pause }: AtomicMove, id: string): Promise<AtomicResult> {
+async function awaitImport(to: ReachableNode, id: string): Promise<AtomicResult> {
   for (;;) {
-    const [task] = recordsIn(await send('target', ['CLUSTER', 'MIGRATION', 'STATUS', 'ID', id]));
+    const [task] = recordsIn(await send(to, 'CLUSTER', 'MIGRATION', 'STATUS', 'ID', id));
     const state = task?.get('state');
     const reason = task?.get('last_error') ?? 'the target no longer lists the migration';
     if (state === 'completed') return { kind: 'moved' };
     if (task === undefined || state === 'canceled') return failure(reason);
     if (state === 'failed' && Number(task.get('retries')) >= MAX_RETRIES) {
-      await send('target', ['CLUSTER', 'MIGRATION', 'CANCEL', 'ID', id]);
+      await send(to, 'CLUSTER', 'MIGRATION', 'CANCEL', 'ID', id);
       return failure(reason);
     }
-    await pause();
+    await sleep(to.connection.host, POLL_INTERVAL_MS);
   }
 }
 
@@ -101,10 +111,12 @@ function failure(reason: string): AtomicResult {
 }
 
 /** Converts a reply that is a list of maps. */
-function recordsIn(reply: unknown): Map<string, string>[] {
-  return (Array.isArray(reply) ? reply : []).map((fields: unknown[]) => {
-    const record = new Map<string, string>();
-    for (let i = 0; i + 1 < fields.length; i += 2) record.set(String(fields[i]), String(fields[i + 1]));
-    return record;
-  });
+function recordsIn(reply: Reply): Map<string, string>[] {
+  return arrayOf(reply)
+    .map(arrayOf)
+    .map((fields) => {
+      const record = new Map<string, string>();
+      for (let i = 0; i + 1 < fields.length; i += 2) record.set(String(fields[i]), String(fields[i + 1]));
+      return record;
+    });
 }

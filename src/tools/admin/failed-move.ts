@@ -6,12 +6,13 @@
  *    keys on the target only    the move is completed
  *    keys on both               the slot stays open, because clients reach all its keys only in that state
  */
+import type { NodeLine } from '../../client/cluster-nodes.js';
+import { slotsIn } from '../plan.js';
 import { UserError } from '../user-error.js';
-import { within } from '../wait.js';
-import { sendBatch, setSlots, viewOf } from './operations.js';
-import type { Transfer } from './rebalance-plan.js';
-import { assignSlots, countKeys } from './slot-keys.js';
-import type { ReachableNode } from './survey.js';
+import { type Handoff, handOff } from './handoff.js';
+import { ownLineOf, sendBatch, setSlots } from './operations.js';
+import { countKeys } from './slot-keys.js';
+import { type ReachableNode, SILENCE_MS } from './survey.js';
 
 export interface Cleanup {
   /** The slots that now belong to the target. */
@@ -24,29 +25,25 @@ export interface Cleanup {
 /** The node that has caused the failure may be frozen, and the user has already waited for one timeout. */
 const PROBE_TIMEOUT_MS = 10_000;
 
-export async function closeUnsplitSlots(move: Transfer<ReachableNode>): Promise<Cleanup> {
+export async function closeUnsplitSlots(move: Handoff): Promise<Cleanup> {
   const { from, to, slots } = move;
   const moved: number[] = [];
   const open = new Set(slots);
   const resultOf = (failure: string | null): Cleanup => ({ moved, open: [...open], failure });
   try {
-    const [source, target] = await Promise.all([ownStateOf(from), ownStateOf(to)]);
+    const [source, target] = await Promise.all([probe(from), probe(to)]);
+    const [owned, migrating, importing] = [new Set(slotsIn(target.slots)), openOn(source), openOn(target)];
     // A migrating slot gains no keys on the source, so a count of 0 stays true.
     const left = await countKeys(from, slots);
-    let isBeforeFailure = true;
-    for (const slot of slots) {
-      const one = { from, to, slots: [slot] };
-      const isDrained = target.owns(slot) || (source.isOpen(slot) && target.isOpen(slot) && !left.has(slot));
-      isBeforeFailure &&= isDrained;
-      // An empty slot after the failed one stays with the source, so that both nodes keep whole ranges.
-      const isCancelled = !isBeforeFailure && !target.owns(slot) && (await cancel(from, to, slot));
-      if (!isCancelled && !isDrained) continue;
-      if (!isCancelled) {
-        await assignSlots(one);
-        moved.push(slot);
-      }
-      open.delete(slot);
-    }
+    const isDrained = (slot: number): boolean =>
+      owned.has(slot) || (migrating.has(slot) && importing.has(slot) && !left.has(slot));
+    // An empty slot after the failed one stays with the source, so that both nodes keep whole ranges.
+    const failedAt = slots.findIndex((slot) => !isDrained(slot));
+    const later = failedAt < 0 ? [] : slots.slice(failedAt).filter((slot) => !owned.has(slot));
+    for (const slot of await cancel(from, to, later)) open.delete(slot);
+    const drained = [...open].filter(isDrained);
+    if (drained.length > 0 && (await handOff({ ...move, slots: drained }))) moved.push(...drained);
+    for (const slot of moved) open.delete(slot);
     return resultOf(null);
   } catch (error) {
     if (!(error instanceof UserError)) throw error;
@@ -54,32 +51,38 @@ export async function closeUnsplitSlots(move: Transfer<ReachableNode>): Promise<
   }
 }
 
-async function ownStateOf(node: ReachableNode): Promise<Record<'owns' | 'isOpen', (slot: number) => boolean>> {
-  const line = (await within(PROBE_TIMEOUT_MS, viewOf(node)))?.lines.get(node.id);
-  if (line === undefined) throw new UserError(`${node.member.name} is not responding`);
-  return {
-    owns: (slot) => line.slots.some(({ from, to }) => from <= slot && slot <= to),
-    isOpen: (slot) => line.moves.some((move) => move.slot === slot),
-  };
+async function probe(node: ReachableNode): Promise<NodeLine> {
+  node.connection.limitSilence(PROBE_TIMEOUT_MS);
+  const line = await ownLineOf(node).finally(() => node.connection.limitSilence(SILENCE_MS));
+  if (line.role === 'primary') return line;
+  throw new UserError(`${node.member.name} has become a replica`);
+}
+
+function openOn({ moves }: NodeLine): Set<number> {
+  return new Set(moves.map(({ slot }) => slot));
 }
 
 /**
- * Closes a slot on both nodes, unless the target has keys in it. The target closes first, so that the last count is
- * final. Until the source follows, a client that wants a missing key is redirected between the two.
+ * Closes the slots on both nodes, except those in which the target has keys, and returns the closed ones. The target
+ * closes first, so that the last count is final. Until the source follows, a client that wants a missing key is
+ * redirected between the two.
  */
-async function cancel(from: ReachableNode, to: ReachableNode, slot: number): Promise<boolean> {
-  const hasKeys = async (): Promise<boolean> => (await countKeys(to, [slot])).size > 0;
-  if (await hasKeys()) return false;
-  // Redis 8 counts no keys in a closed slot of another node. So one count shares a small write with the closing, and
-  // the server runs the two together. A transaction is not possible, because a full node refuses to queue commands.
-  const [keys] = await sendBatch(to, [
-    ['CLUSTER', 'COUNTKEYSINSLOT', String(slot)],
-    ['CLUSTER', 'SETSLOT', String(slot), 'STABLE'],
-  ]);
-  if (keys !== 0 || (await hasKeys())) {
-    await setSlots(to, [slot], 'IMPORTING', from.id);
-    return false;
-  }
-  await setSlots(from, [slot], 'STABLE');
-  return true;
+async function cancel(from: ReachableNode, to: ReachableNode, slots: readonly number[]): Promise<number[]> {
+  const before = await countKeys(to, slots);
+  const empty = slots.filter((slot) => !before.has(slot));
+  // Redis 8 counts no keys in a closed slot of another node. So each count directly precedes the closing, and the
+  // server runs the two together. A transaction is not possible, because a full node refuses to queue commands.
+  const replies = await sendBatch(
+    to,
+    empty.flatMap((slot) => [
+      ['CLUSTER', 'COUNTKEYSINSLOT', slot],
+      ['CLUSTER', 'SETSLOT', slot, 'STABLE'],
+    ]),
+  );
+  const after = await countKeys(to, empty);
+  const used = new Set(empty.filter((slot, i) => replies[2 * i] !== 0 || after.has(slot)));
+  const closed = empty.filter((slot) => !used.has(slot));
+  await setSlots(to, [...used], 'IMPORTING', from.id);
+  await setSlots(from, closed, 'STABLE');
+  return closed;
 }

@@ -2,10 +2,18 @@
 import { inSyncNodesOf, isDurable } from '../../client/durability.js';
 import { formatAddress, resolveLoopback } from '../../client/address.js';
 import { fieldOf, parseInfo, replicasOf as connectedReplicasOf } from '../../client/info.js';
-import { slotsIn } from '../plan.js';
-import { UserError } from '../user-error.js';
-import { until } from '../wait.js';
-import { primariesOf, replicasOf, send, setSlots, viewOf, waitForAgreement, waitUntil } from './operations.js';
+import { firstFew, UserError } from '../user-error.js';
+import {
+  isReplica,
+  missingAfter,
+  NodeDown,
+  Refusal,
+  replicasOf,
+  send,
+  viewOf,
+  waitForAgreement,
+  waitUntil,
+} from './operations.js';
 import { isReachable, type ReachableNode, type Survey, type SurveyedNode } from './survey.js';
 
 /** `force` does not wait for the primary, and `takeover` does not wait for the votes of the other primaries either. */
@@ -13,7 +21,9 @@ export type FailoverMode = 'coordinated' | 'force' | 'takeover';
 
 /** The time that a standalone primary pauses writes for its replica to catch up. Redis Cluster uses the same. */
 const CATCH_UP_TIMEOUT_MS = 5_000;
-const CLUSTER_ATTEMPTS = 3;
+/** A primary votes for a shard only once in two node timeouts, which are 30 seconds by default. */
+const CLUSTER_ATTEMPTS = 8;
+const ATTEMPT_MS = CATCH_UP_TIMEOUT_MS + 1000;
 
 /** Returns `node` if it is a replica. For a primary, returns the replica that has received the most data. */
 export function replicaToPromote(survey: Survey, node: SurveyedNode): ReachableNode {
@@ -22,18 +32,22 @@ export function replicaToPromote(survey: Survey, node: SurveyedNode): ReachableN
   const isInSync = ({ info, id }: ReachableNode) => Number(inSyncNodesOf(parseInfo(info)).includes(id));
   const [best] = replicasOf(survey, node).sort((a, b) => isInSync(b) - isInSync(a) || offsetOf(b) - offsetOf(a));
   if (best) return best;
-  throw new UserError(node.failure ?? `${node.member.name} has no reachable replica to fail over to`);
+  throw new (node.failure === null ? Refusal : NodeDown)(
+    node.failure ?? `${node.member.name} has no reachable replica to fail over to`,
+  );
 }
 
 export async function failOver(survey: Survey, replica: ReachableNode, mode: FailoverMode): Promise<void> {
   const nodes = survey.nodes.filter(isReachable);
   const primary = nodes.find(({ id }) => id === replica.line.primaryId);
   if (mode === 'coordinated' && (!primary || replica.usage?.lagBytes === null)) {
-    throw new UserError(
-      `${replica.member.name} has no link to its primary. Use --force to promote it anyway, which loses the writes that it has not received`,
+    const down = survey.nodes.find(({ id }) => id === replica.line.primaryId)?.failure;
+    throw new NodeDown(
+      `${down ? `${down}\n` : ''}${replica.member.name} has no link to its primary. Use --force to promote it anyway, which loses the writes that it has not received`,
     );
   }
   if (!survey.isStandalone) {
+    if (mode !== 'takeover') await requireMajority(survey, replica);
     await promoteInCluster(replica, mode);
     return waitForAgreement(nodes);
   }
@@ -43,39 +57,23 @@ export async function failOver(survey: Survey, replica: ReachableNode, mode: Fai
   await repoint(shard, replica, primary);
 }
 
-/**
- * Makes a promoted replica take its primary's place in key-by-key migrations, and returns their slots. Only Valkey
- * replicates CLUSTER SETSLOT, and clients cannot reach the keys that have moved unless the slot is open on both sides.
- * `survey` is from before the failover. The other side is read again, because a migration may have ended since.
- */
-export async function reopenSlots(survey: Survey, promoted: ReachableNode): Promise<number[]> {
-  const { primaryId } = promoted.line;
-  const primaries = primariesOf(survey);
-  const former = primaries.find(({ id }) => id === primaryId);
-  const lineOf = async (node: ReachableNode) => (await viewOf(node)).lines.get(node.id) ?? node.line;
-  const reopened: number[] = [];
-  for (const peer of primaries.filter((node) => node !== former && node.line.moves.length > 0)) {
-    const owned = new Set(slotsIn((await lineOf(promoted)).slots));
-    for (const { slot, way, peerId } of (await lineOf(peer)).moves) {
-      if ((peerId !== primaryId && peerId !== promoted.id) || owned.has(slot) !== (way === 'from')) continue;
-      // A node also imports a slot of which it has outdated keys. Clients must not be sent there.
-      const wasOpen = former?.line.moves.some((move) => move.slot === slot && move.peerId === peer.id) ?? true;
-      if (way === 'from' && !wasOpen) continue;
-      const [source, target] = way === 'to' ? [peer, promoted] : [promoted, peer];
-      await setSlots(target, [slot], 'IMPORTING', source.id);
-      await setSlots(source, [slot], 'MIGRATING', target.id);
-      reopened.push(slot);
-    }
-  }
-  return reopened.sort((a, b) => a - b);
+/** A voter counts as down only if the replica agrees, because this program may be the only one that cannot reach it. */
+async function requireMajority(survey: Survey, replica: ReachableNode): Promise<void> {
+  const allVote = isDurable(parseInfo(replica.info));
+  const voters = [...(await viewOf(replica)).lines.values()].filter(({ slots }) => allVote || slots.length > 0);
+  const down = voters
+    .filter(({ linked, isPingPending }) => !linked || isPingPending)
+    .flatMap((voter) => survey.nodes.find(({ id }) => id === voter.id)?.failure ?? []);
+  if (down.length === 0 || 2 * down.length < voters.length) return;
+  throw new NodeDown(`${replica.member.name} cannot get a majority of the ${voters.length} votes:\n${firstFew(down)}`);
 }
 
 /** A replica silently gives up a manual failover after five seconds, so the command is repeated. */
 async function promoteInCluster(replica: ReachableNode, mode: FailoverMode): Promise<void> {
-  const isPromoted = async () => (await replicationField(replica, 'role')) === 'master' || null;
+  const pending = async (): Promise<string[]> => ((await isReplica(replica)) ? ['the promotion'] : []);
   for (let attempt = 0; attempt < CLUSTER_ATTEMPTS; attempt++) {
     await send(replica, 'CLUSTER', 'FAILOVER', ...(mode === 'coordinated' ? [] : [mode.toUpperCase()]));
-    if (await until(isPromoted, { everyMs: 25, atMostMs: 2 * CATCH_UP_TIMEOUT_MS })) return;
+    if ((await missingAfter(ATTEMPT_MS, replica, pending)).length === 0) return;
   }
   throw new UserError(
     `${replica.member.name} is still a replica after ${CLUSTER_ATTEMPTS} attempts. It needs the votes of most ${isDurable(parseInfo(replica.info)) ? 'nodes' : 'primaries'}; see its log for the reason`,
@@ -98,14 +96,14 @@ function addressAt(primary: ReachableNode | undefined, replica: ReachableNode) {
 
 async function handOver(primary: ReachableNode, replica: ReachableNode): Promise<void> {
   const { host, port } = addressAt(primary, replica);
-  await waitUntil('the replica to finish its synchronization', async () => {
+  await waitUntil(primary, 'the replica to finish its synchronization', async () => {
     const replicas = connectedReplicasOf(parseInfo(String(await send(primary, 'INFO', 'replication'))));
     return replicas.some((one) => one.port === port && one.state === 'online')
       ? []
       : [`${replica.member.name} is not online`];
   });
   await send(primary, 'FAILOVER', 'TO', host, port, 'TIMEOUT', CATCH_UP_TIMEOUT_MS);
-  await waitUntil('the failover', async () => {
+  await waitUntil(primary, 'the failover', async () => {
     const state = await replicationField(primary, 'master_failover_state');
     return state === 'no-failover' ? [] : [`${primary.member.name} is in state ${state}`];
   });
@@ -125,7 +123,7 @@ async function repoint(
   const others = shard.filter((node) => node !== promoted);
   for (const node of others) await send(node, 'REPLICAOF', host, port);
   for (const node of shard) if (fieldOf(node.info, 'config_file') !== '') await send(node, 'CONFIG', 'REWRITE');
-  await waitUntil('the replicas to reconnect', async () => {
+  await waitUntil(promoted, 'the replicas to reconnect', async () => {
     const states = await Promise.all(others.map((node) => replicationField(node, 'master_link_status')));
     return others.filter((_, i) => states[i] !== 'up').map(({ member }) => `${member.name} has no link`);
   });

@@ -32,13 +32,14 @@ export async function withMembersLocked<T>(
 
 /**
  * Creates a node with the configuration of the first node, and starts it. In a cluster it joins as a primary without
- * slots. Otherwise it becomes a replica of `primary`.
+ * slots. Otherwise it becomes a replica of `primary`. `adviceFor` says how to go on after a failure that leaves the node.
  */
 export async function addMember(
   { dir, description }: LocalTarget,
   primary: Member | null,
   server: ServerCommand,
   progress: Progress,
+  adviceFor: (member: Member) => string,
 ): Promise<Member> {
   const { members, standalone = false } = description;
   const claims = new PortClaims();
@@ -56,13 +57,13 @@ export async function addMember(
     const undoRecord = dir.record(withHomePorts(withMembers(description, [...members, member]), homes));
     try {
       progress.step(`starting ${member.name}`);
-      await startStopped(dir, server);
+      await startStopped(dir, server, progress, member);
     } catch (error) {
       // Once the node has an ID, other nodes may know it, and it must stay until `remove-node` makes them forget it.
       if (dir.nodeIdOf(member) === null && dir.running()?.pids[member.name] === undefined) {
         undoRecord();
         undoConfig();
-      }
+      } else if (error instanceof UserError && !standalone) error.message += `\n${adviceFor(member)}`;
       throw error;
     }
     return member;
@@ -83,16 +84,19 @@ function unusedName(dir: ClusterDirectory, members: readonly Member[]): string {
   }
 }
 
-async function startStopped(dir: ClusterDirectory, server: ServerCommand): Promise<void> {
+/** Starts all stopped nodes as `sextet up` does, and names those other than `added`. */
+export async function startStopped(
+  dir: ClusterDirectory,
+  server: ServerCommand,
+  progress: Progress,
+  added?: Member,
+): Promise<void> {
   const silent: Progress = { step: () => {}, note: () => {} };
   const claim = await claimOrDelegate(dir, silent);
-  if ('pid' in claim) return;
-  try {
-    const started = await restartDetachedNodes(dir, server, silent);
-    if (started === null) throw new UserError(`The cluster in ${dir.displayPath} has stopped`);
-  } finally {
-    claim.drop();
-  }
+  const started =
+    'pid' in claim ? claim.broughtBack : await restartDetachedNodes(dir, server, silent).finally(() => claim.drop());
+  if (started === null) throw new UserError(`The cluster in ${dir.displayPath} has stopped`);
+  for (const name of started) if (name !== added?.name) progress.note(`Started ${name}, which was not running.`);
 }
 
 /** Stops a node that has left its cluster, and deletes its directory. */

@@ -1,22 +1,23 @@
 /** Creates a cluster from running nodes, adds nodes to it and removes them. */
 import { lookup } from 'node:dns/promises';
+import type { NodeLine } from '../../client/cluster-nodes.js';
 import { isDurable, isOutOfSync } from '../../client/durability.js';
-import { formatAddress } from '../../client/address.js';
-import { fieldOf, keyCountsOf, parseInfo } from '../../client/info.js';
+import { keyCountsOf, parseInfo } from '../../client/info.js';
 import { ReplyError } from '../../resp/reply-reader.js';
-import type { Endpoint } from '../net/access.js';
 import { untilReplicasListed } from '../up/listed-replicas.js';
-import { type Progress, verdictOf } from '../up/manager.js';
-import { withoutArguments } from '../net/errors.js';
-import { arrayOf } from '../net/reply-decoder.js';
+import type { Progress } from '../up/manager.js';
 import { slotsIn } from '../plan.js';
-import { type Dispute, describeDispute } from '../topology.js';
+import { type Dispute, describeDispute, mergeViews } from '../topology.js';
 import { UserError } from '../user-error.js';
 import type { Shard } from './create-plan.js';
+import { withoutManualFailover } from './handoff.js';
 import {
   ask,
   type CommandTarget,
+  infoOf,
+  NodeDown,
   primariesOf,
+  Refusal,
   replicasOf,
   send,
   spreadChanges,
@@ -24,7 +25,7 @@ import {
   waitForAgreement,
   waitUntil,
 } from './operations.js';
-import { isReachable, openServer, type ReachableNode, type Survey, type SurveyedNode } from './survey.js';
+import { isReachable, type ReachableNode, type Survey, type SurveyedNode } from './survey.js';
 
 /** Turns empty nodes into a cluster and waits until it serves. The replicas synchronize in the background. */
 export async function createCluster(
@@ -56,16 +57,9 @@ export function requireSameDurability(
 ): void {
   const needsQuorum = nodes.some(({ info }) => isDurable(parseInfo(info)));
   if (needsQuorum === isDurable(parseInfo(node.info))) return;
-  throw new UserError(
+  throw new Refusal(
     `${node.member.name} must run ${needsQuorum ? 'with' : 'without'} "durability quorum", as the cluster does`,
   );
-}
-
-/** Returns the source of each function library, or null if the server refuses FUNCTION LIST. */
-export async function librariesOf(node: CommandTarget): Promise<Buffer[] | null> {
-  const reply = await ask(node, 'FUNCTION', 'LIST', 'WITHCODE');
-  if (reply instanceof ReplyError) return null;
-  return arrayOf(reply).map((library) => arrayOf(library).at(-1) as Buffer);
 }
 
 /** Returns what keeps a node from joining a cluster, or null if it is empty. */
@@ -78,53 +72,14 @@ export async function contentOf(
   return lines.get(viewer)?.slots.length === 0 ? null : 'slots';
 }
 
-/** Introduces an empty node to a cluster, as a replica of `primary` or as a primary without slots. */
-export async function joinCluster(
-  survey: Survey,
-  endpoint: Endpoint,
-  primary: ReachableNode | null,
-  progress: Progress,
-): Promise<void> {
-  const opened = await openServer(endpoint);
-  if (typeof opened === 'string') throw new UserError(opened);
-  const node = { member: { name: formatAddress(endpoint.address), port: endpoint.address.port }, ...opened };
-  try {
-    const { name } = node.member;
-    if (fieldOf(node.info, 'cluster_enabled') !== '1')
-      throw new UserError(`${name} is not in cluster mode. Start it with "cluster-enabled yes"`);
-    requireSameDurability(survey.nodes, node);
-    const content = await contentOf(node);
-    if (content === 'peers')
-      throw new UserError(`${name} already belongs to a cluster. Use CLUSTER RESET to remove it`);
-    if (content !== null) throw new UserError(`${name} has keys or slots. Only an empty node can be added`);
-    progress.step(`introducing ${name} to the other nodes`);
-    const others = survey.nodes.filter(isReachable);
-    for (const { host, line } of others)
-      await send(node, 'CLUSTER', 'MEET', line.host || host, line.port, line.busPort);
-    await waitForAgreement([...others, node]);
-    if (primary) await replicate(node, primary, [...others, node], progress);
-    else await copyLibraries(primariesOf(survey)[0], node, (text) => progress.note(text));
-  } finally {
-    node.connection.close();
+/** Introduces a node to each member that it does not know or that does not know it, and waits until all agree. */
+export async function introduce(node: CommandTarget, members: readonly ReachableNode[]): Promise<void> {
+  const [own, ...views] = await Promise.all([node, ...members].map(viewOf));
+  for (const [i, { id, host, line }] of members.entries()) {
+    if (own?.lines.has(id) && views[i]?.lines.has(own.viewer)) continue;
+    await send(node, 'CLUSTER', 'MEET', line.host || host, line.port, line.busPort);
   }
-}
-
-/**
- * Functions do not move with slots. A library that the node already has is never replaced. Returns false if the source
- * does not list its libraries.
- */
-export async function copyLibraries(
-  from: CommandTarget | undefined,
-  to: CommandTarget,
-  onFailure: (text: string) => void,
-): Promise<boolean> {
-  const libraries = from ? await librariesOf(from) : null;
-  for (const code of libraries ?? []) {
-    const reply = await ask(to, 'FUNCTION', 'LOAD', code);
-    if (reply instanceof ReplyError)
-      onFailure(`A function library was not copied to ${to.member.name}: ${withoutArguments(reply)}`);
-  }
-  return libraries !== null;
+  await waitForAgreement([...members, node]);
 }
 
 /** Makes a cluster node a replica, and waits until it has synchronized and all `nodes` offer it to clients. */
@@ -135,18 +90,17 @@ export async function replicate(
   progress: Progress,
 ): Promise<void> {
   progress.step(`synchronizing ${node.member.name} with ${primary.member.name}`);
-  await send(node, 'CLUSTER', 'REPLICATE', primary.id);
+  const { viewer, lines } = await viewOf(node);
+  if (lines.get(viewer)?.primaryId !== primary.id) await send(node, 'CLUSTER', 'REPLICATE', primary.id);
   await waitForAgreement(nodes);
-  const { viewer } = await viewOf(node);
-  await waitUntil('the initial synchronization, which continues in the background', async () => {
-    const info = parseInfo(String(await send(node, 'INFO', 'replication')));
+  await waitUntil(node, 'the initial synchronization, which continues in the background', async () => {
+    const info = await infoOf(node, 'replication');
     if (info.get('master_link_status') !== 'up') return [`${node.member.name} has no link to ${primary.member.name}`];
     return isOutOfSync(info, viewer) ? [`${node.member.name} is not in the in-sync set`] : [];
   });
   if (!(await untilReplicasListed(nodes))) progress.note('Some nodes do not list all replicas in CLUSTER SLOTS yet.');
-  const managed = nodes.map(({ member, connection }) => ({ ...member, connection }));
-  await waitUntil('the nodes to agree', async () => {
-    const { handshakes, disputes } = (await verdictOf(managed)).topology;
+  await waitUntil(node, 'the nodes to agree', async () => {
+    const { handshakes, disputes } = mergeViews(await Promise.all(nodes.map(viewOf)));
     // An announcement displaces the replica's link, and CLUSTER FAILOVER is refused until it is back.
     const isDisplaced = ({ what, about }: Dispute): boolean => what === 'unlinked' && about.id === primary.id;
     return [...handshakes, ...disputes.filter(isDisplaced)].map(describeDispute);
@@ -155,8 +109,8 @@ export async function replicate(
 
 /** Under `durability quorum`, a shard needs the other nodes to conclude a migration after the slots have moved. */
 function waitForHandoffs(node: CommandTarget): Promise<void> {
-  return waitUntil('the end of the slot migration', async () => {
-    const handoffs = Number(fieldOf(String(await send(node, 'INFO', 'replication')), 'durability_handoffs'));
+  return waitUntil(node, 'the end of the slot migration', async () => {
+    const handoffs = Number((await infoOf(node, 'replication')).get('durability_handoffs'));
     return handoffs > 0 ? [`${node.member.name} is handing off slots`] : [];
   });
 }
@@ -165,34 +119,62 @@ function waitForHandoffs(node: CommandTarget): Promise<void> {
 export function leastReplicatedPrimary(survey: Survey): ReachableNode {
   const owners = primariesOf(survey).filter(({ line }) => line.slots.length > 0);
   const [primary] = owners.sort((a, b) => replicasOf(survey, a).length - replicasOf(survey, b).length);
-  if (primary === undefined) throw new UserError('No reachable primary has slots');
+  if (primary === undefined) throw new Refusal('No reachable primary has slots');
   return primary;
+}
+
+/** Throws if any node lists slots for one that is about to leave. */
+export async function requireNoSlots(survey: Survey, leaving: SurveyedNode): Promise<void> {
+  const others = survey.nodes.filter(isReachable).filter((node) => node !== leaving);
+  for (const view of await Promise.all(others.map(viewOf))) {
+    if ((view.lines.get(leaving.id ?? '')?.slots.length ?? 0) === 0) continue;
+    throw new (isReachable(leaving) ? UserError : NodeDown)(
+      `${leaving.member.name} still owns slots. Restart it, or fail over to one of its replicas first`,
+    );
+  }
 }
 
 /**
  * Removes a node that has no slots. Its replicas move to another primary, the other nodes forget it, and it forgets
  * them. The node keeps running.
+ *
+ * A second run finds the node through the first one of the survey. That one is therefore told last, together with the
+ * node itself.
  */
 export async function leaveCluster(survey: Survey, leaving: SurveyedNode, progress: Progress): Promise<void> {
   const others = survey.nodes.filter(isReachable).filter((node) => node !== leaving);
   const { id, member } = leaving;
   if (id === null) return; // the node has never started
-  for (const view of await Promise.all(others.map(viewOf))) {
-    if ((view.lines.get(id)?.slots.length ?? 0) === 0) continue;
-    throw new UserError(`${member.name} still owns slots. Restart it, or fail over to one of its replicas first`);
-  }
+  await requireNoSlots(survey, leaving);
   if (isReachable(leaving)) await waitForHandoffs(leaving);
-  for (const replica of replicasOf(survey, leaving)) {
+  const orphans = replicasOf(survey, leaving);
+  for (const replica of orphans) {
     const primary = leastReplicatedPrimary(survey);
     await send(replica, 'CLUSTER', 'REPLICATE', primary.id);
     progress.note(`${replica.member.name} is now a replica of ${primary.member.name}.`);
   }
+  if (orphans.length > 0) await waitForAgreement(others);
   progress.step(`removing ${member.name} from the other nodes`);
-  for (const node of others) {
-    const reply = await ask(node, 'CLUSTER', 'FORGET', id);
-    if (reply instanceof ReplyError && !reply.text.startsWith('ERR Unknown node'))
-      throw new UserError(`${node.member.name} refused CLUSTER FORGET: ${reply.text}`);
-  }
-  if (isReachable(leaving)) await send(leaving, 'CLUSTER', 'RESET', 'SOFT');
-  await waitForAgreement(others);
+  const remove = async (): Promise<void> => {
+    await Promise.all(others.slice(1).map((node) => forget(node, id)));
+    const reset = isReachable(leaving) ? [send(leaving, 'CLUSTER', 'RESET', 'SOFT')] : [];
+    await Promise.all([...others.slice(0, 1).map((node) => forget(node, id)), ...reset]);
+  };
+  const primary = primariesOf(survey).find((node) => node.id === leaving.line?.primaryId);
+  await (primary && isReachable(leaving) ? withoutManualFailover(primary, [leaving], remove) : remove());
+  // A handshake that was in progress adds the node again.
+  await waitUntil(others[0], `the nodes to forget ${member.name}`, async () => {
+    const views = await Promise.all(others.map(viewOf));
+    const lists = ({ id: listed, port, flags }: NodeLine): boolean =>
+      listed === id || (port === leaving.line?.port && flags.includes('handshake'));
+    const knowing = others.filter((_, i) => [...(views[i]?.lines.values() ?? [])].some(lists));
+    await Promise.all(knowing.map((node) => forget(node, id)));
+    return knowing.map((node) => `${node.member.name} still lists it`);
+  });
+}
+
+export async function forget(node: CommandTarget, id: string): Promise<void> {
+  const reply = await ask(node, 'CLUSTER', 'FORGET', id);
+  if (reply instanceof ReplyError && !reply.text.startsWith('ERR Unknown node'))
+    throw new UserError(`${node.member.name} refused CLUSTER FORGET: ${reply.text}`);
 }

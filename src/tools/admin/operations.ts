@@ -1,43 +1,49 @@
 /** Helpers for the operations that change a deployment: finding nodes, sending commands and waiting for the result. */
 import { isLoopback } from '../../client/address.js';
-import { encodeRequest, type Reply, ReplyError } from '../../resp/reply-reader.js';
+import type { NodeLine } from '../../client/cluster-nodes.js';
+import { type Fields, parseInfo } from '../../client/info.js';
+import { type Reply, ReplyError } from '../../resp/reply-reader.js';
+import { type Argument, Batch } from '../net/batch.js';
+import { clockOf, sleep } from '../net/client-host.js';
 import type { Connection } from '../net/connection.js';
 import { verdictOf } from '../up/manager.js';
-import { withoutArguments } from '../net/errors.js';
-import { describeDispute, parseView, type View } from '../topology.js';
+import { Interrupted, withoutArguments } from '../net/errors.js';
+import { describeDispute, layoutDisputesOf, mergeViews, parseView, type View } from '../topology.js';
 import { firstFew, UserError } from '../user-error.js';
-import { pause, until, within } from '../wait.js';
+import { until } from '../wait.js';
 import { isReachable, type ReachableNode, type Survey, type SurveyedNode } from './survey.js';
 
-const REPLY_TIMEOUT_MS = 90_000;
-const POLLING = { everyMs: 25, atMostMs: 60_000 };
+const TIMEOUT_MS = 60_000;
+/** Most waits end with a packet that is already on its way, so the first polls follow each other quickly. */
+const POLLING = [
+  { everyMs: 2, atMostMs: 10 },
+  { everyMs: 25, atMostMs: TIMEOUT_MS },
+];
+const LOADING_RETRY_MS = 25;
+/** A change that a node has broadcast arrives within this time. Any other waits for a heartbeat. */
+const BROADCAST_MS = 200;
 const MIN_ID_PREFIX = 6;
 
-export interface CommandTarget extends Pick<ReachableNode, 'member' | 'connection'> {
-  /** For a command with a timeout of its own, such as MIGRATE, so that the server reports a slow target first. */
-  readonly extraWaitMs?: number;
-}
+export type CommandTarget = Pick<ReachableNode, 'member' | 'connection'>;
 
 type Args = Parameters<Connection['ask']>;
+
+/** The cluster is in a state in which the operation must not go on. Another attempt would end in the same way. */
+export class Refusal extends UserError {}
+
+/** The operation needs a node that is down. The message names it. */
+export class NodeDown extends Refusal {}
 
 function nameOf(args: Args): string {
   return args.slice(0, args[0] === 'CLUSTER' ? 2 : 1).join(' ');
 }
 
 /** Sends a command and returns its reply, which may be an error. Waits while the node loads data from its primary. */
-export async function ask({ member, connection, extraWaitMs = 0 }: CommandTarget, ...args: Args): Promise<Reply> {
-  const timeoutMs = REPLY_TIMEOUT_MS + extraWaitMs;
-  const deadline = performance.now() + timeoutMs;
-  for (;;) {
-    const result = await within(
-      timeoutMs,
-      connection.ask(...args).then((reply) => ({ reply })),
-    );
-    if (result === null)
-      throw new UserError(`${member.name} did not reply to ${nameOf(args)} within ${timeoutMs / 1000} s`);
-    const { reply } = result;
-    if (!(reply instanceof ReplyError) || reply.code !== 'LOADING' || performance.now() > deadline) return reply;
-    await pause(POLLING.everyMs);
+export async function ask({ connection }: CommandTarget, ...args: Args): Promise<Reply> {
+  for (let waitedMs = 0; ; waitedMs += LOADING_RETRY_MS) {
+    const reply = await connection.ask(...args);
+    if (!(reply instanceof ReplyError) || reply.code !== 'LOADING' || waitedMs > TIMEOUT_MS) return reply;
+    await sleep(connection.host, LOADING_RETRY_MS);
   }
 }
 
@@ -48,24 +54,46 @@ export async function send(node: CommandTarget, ...args: Args): Promise<Reply> {
   throw new UserError(`${node.member.name} refused ${nameOf(args)}: ${withoutArguments(reply)}`);
 }
 
-/** Like `send` for thousands of commands that may be repeated, with one write and one timer. */
-export async function sendBatch(node: CommandTarget, commands: readonly string[][]): Promise<Reply[]> {
+/** Sends commands with one write. An error reply is a value. A string must be ASCII. */
+export async function askBatch(node: CommandTarget, commands: readonly (readonly Argument[])[]): Promise<Reply[]> {
   if (commands.length === 0) return [];
-  const bytes = Buffer.concat(commands.map((args) => encodeRequest(args)));
-  const replies = await within(REPLY_TIMEOUT_MS, node.connection.exchange(bytes, commands.length));
-  if (replies === null) throw new UserError(`${node.member.name} did not reply within ${REPLY_TIMEOUT_MS / 1000} s`);
+  const batch = new Batch(0);
+  for (const args of commands) batch.add(args);
+  return (await node.connection.exchange(batch.endUnit(0).bytesOf([0]), commands.length)) as Reply[];
+}
+
+/** Like `send` for thousands of commands that may be repeated. */
+export async function sendBatch(node: CommandTarget, commands: readonly (readonly Argument[])[]): Promise<Reply[]> {
+  const replies = await askBatch(node, commands);
   // `send` waits out LOADING and reports any other error.
   for (const [i, args] of commands.entries())
     if (replies[i] instanceof ReplyError) replies[i] = await send(node, ...args);
-  return replies as Reply[];
+  return replies;
 }
 
 export async function viewOf(node: CommandTarget): Promise<View> {
   return parseView(String(await send(node, 'CLUSTER', 'NODES')));
 }
 
+/** Returns what a node says about itself now. */
+export async function ownLineOf(node: CommandTarget): Promise<NodeLine> {
+  const { lines, viewer } = await viewOf(node);
+  return lines.get(viewer) as NodeLine;
+}
+
+export async function infoOf(node: CommandTarget, section: string): Promise<Fields> {
+  return parseInfo(String(await send(node, 'INFO', section)));
+}
+
+export async function isReplica(node: CommandTarget): Promise<boolean> {
+  return (await infoOf(node, 'replication')).get('role') === 'slave';
+}
+
 export async function setSlots(node: CommandTarget, slots: readonly number[], ...state: string[]): Promise<void> {
-  await Promise.all(slots.map((slot) => send(node, 'CLUSTER', 'SETSLOT', slot, ...state)));
+  await sendBatch(
+    node,
+    slots.map((slot) => ['CLUSTER', 'SETSLOT', slot, ...state]),
+  );
 }
 
 /** Finds a node by its name, its port, `host:port`, or the start of its ID. */
@@ -82,14 +110,12 @@ export function findNode({ nodes }: Survey, reference: string): SurveyedNode {
   const [first] = matches;
   if (first && matches.length === 1) return first;
   const names = (first ? matches : nodes).map(({ member, id }) => `${member.name} ${id ?? ''}`.trimEnd());
-  throw new UserError(
-    `${first ? 'More than one' : 'No'} node matches "${reference}". Choose from:\n${firstFew(names)}`,
-  );
+  throw new Refusal(`${first ? 'More than one' : 'No'} node matches "${reference}". Choose from:\n${firstFew(names)}`);
 }
 
 export function requireReachable(node: SurveyedNode): ReachableNode {
   if (isReachable(node)) return node;
-  throw new UserError(node.failure ?? `${node.member.name} is unreachable`);
+  throw new NodeDown(node.failure ?? `${node.member.name} is unreachable`);
 }
 
 export function primariesOf({ nodes }: Survey): ReachableNode[] {
@@ -100,48 +126,85 @@ export function replicasOf({ nodes }: Survey, primary: SurveyedNode): ReachableN
   return nodes.filter(isReachable).filter(({ line }) => primary.id !== null && line.primaryId === primary.id);
 }
 
-/** Polls until `pending` returns no more descriptions of what is missing. */
-export async function waitUntil(goal: string, pending: () => Promise<readonly string[]>): Promise<void> {
+/** Polls on the clock of `node` until `pending` returns no more descriptions of what is missing. */
+export async function waitUntil(
+  node: CommandTarget | undefined,
+  goal: string,
+  pending: () => Promise<readonly string[]>,
+): Promise<void> {
+  const missing = await missingAfter(TIMEOUT_MS, node, pending);
+  if (missing.length > 0)
+    throw new UserError(`Timed out after ${TIMEOUT_MS / 1000} s waiting for ${goal}:\n${firstFew(missing)}`);
+}
+
+/** Like `waitUntil`, but returns what is still missing after `ms`. */
+export async function missingAfter(
+  ms: number,
+  node: CommandTarget | undefined,
+  pending: () => Promise<readonly string[]>,
+): Promise<readonly string[]> {
   let last: readonly string[] = [];
-  const poll = async () => {
-    last = (await within(POLLING.atMostMs, pending())) ?? ['a node is not responding'];
+  const poll = async (): Promise<true | null> => {
+    last = await pending().catch((error) => {
+      if (error instanceof Interrupted && error.message.includes(': LOADING ')) return [error.message];
+      throw error;
+    });
     return last.length === 0 || null;
   };
-  if (await until(poll, POLLING)) return;
-  throw new UserError(`Timed out after ${POLLING.atMostMs / 1000} s waiting for ${goal}:\n${firstFew(last)}`);
+  const clock = clockOf(node?.connection.host);
+  for (const { everyMs, atMostMs } of POLLING)
+    if (await until(poll, { everyMs, atMostMs: Math.min(atMostMs, ms), clock })) break;
+  return last;
+}
+
+function verdictOn(nodes: readonly CommandTarget[]): ReturnType<typeof verdictOf> {
+  return verdictOf(nodes.map(({ member, connection }) => ({ ...member, connection })));
 }
 
 /**
- * Waits until the cluster nodes agree on each other's roles and slots. With `mustBeUp`, also waits for state `ok`,
- * which a new node reaches two seconds after its start.
+ * Waits until the nodes know each other's roles and slots. Nodes that lack a link between them do not prevent that. With
+ * `mustBeUp`, also waits for state `ok`, which a new node reaches two seconds after its start.
  */
 export function waitForAgreement(nodes: readonly CommandTarget[], { mustBeUp = false } = {}): Promise<void> {
-  const managed = nodes.map(({ member, connection }) => ({ ...member, connection }));
-  return waitUntil('the nodes to agree', async () => {
-    const { topology, open } = await verdictOf(managed);
-    return mustBeUp ? open : topology.disputes.map(describeDispute);
+  const clock = clockOf(nodes[0]?.connection.host);
+  let announceAt = clock.now() + BROADCAST_MS;
+  let hasAnnounced = false;
+  return waitUntil(nodes[0], 'the nodes to agree', async () => {
+    const verdict = mustBeUp ? await verdictOn(nodes) : null;
+    const views = verdict?.views ?? (await Promise.all(nodes.map(viewOf)));
+    const disputes = layoutDisputesOf(views);
+    // A node that another one does not know may have been forgotten on purpose.
+    const due = clock.now() < announceAt ? [] : disputes.filter(({ what }) => what !== 'unknown');
+    for (const { about, viewer } of due) await announce(nodes, views, about.id, viewer.id);
+    if (due.length > 0) [announceAt, hasAnnounced] = [clock.now() + BROADCAST_MS, true];
+    const handshakes = hasAnnounced ? mergeViews(views).handshakes : [];
+    return [...[...disputes, ...handshakes].map(describeDispute), ...(verdict?.unready ?? [])];
   });
 }
 
 /**
- * Like `waitForAgreement`, but does not leave the news to gossip, which can take half a node timeout. A node sends a
- * MEET, which carries its role and slots, to each node that is out of date about it.
+ * Waits until the nodes agree and have all their links. It does not leave the news to gossip, which can take half a node
+ * timeout, and also introduces the nodes that do not know each other.
  */
-export function spreadChanges(nodes: readonly ReachableNode[], { mustBeUp = false } = {}): Promise<void> {
-  const managed = nodes.map(({ member, connection }) => ({ ...member, connection }));
-  return waitUntil('the nodes to agree over their cluster bus ports', async () => {
-    const { topology, open } = await verdictOf(managed);
+export function spreadChanges(nodes: readonly CommandTarget[], { mustBeUp = false } = {}): Promise<void> {
+  return waitUntil(nodes[0], 'the nodes to agree over their cluster bus ports', async () => {
+    const { topology, open, views } = await verdictOn(nodes);
     const { disputes, handshakes } = topology;
     const due = disputes.filter(({ what }) => handshakes.length === 0 && ['unknown', 'role', 'slots'].includes(what));
-    const views = due.length > 0 ? await Promise.all(nodes.map(viewOf)) : [];
-    for (const { about, viewer } of due) {
-      // Behind NAT, the address that this program uses may not work between the nodes.
-      const to = views
-        .map(({ lines }) => lines.get(viewer.id))
-        .find((line) => line?.linked && !line.flags.includes('myself'));
-      const from = nodes.find(({ id }) => id === about.id);
-      if (from && to) await ask(from, 'CLUSTER', 'MEET', to.host, to.port, to.busPort);
-    }
+    for (const { about, viewer } of due) await announce(nodes, views, about.id, viewer.id);
     return [...handshakes.map(describeDispute), ...(mustBeUp ? open : disputes.map(describeDispute))];
   });
+}
+
+/** Makes a node send a MEET, which carries its role, epoch and slots. `views` are those of `nodes`. */
+export async function announce(
+  nodes: readonly CommandTarget[],
+  views: readonly View[],
+  fromId: string,
+  toId: string,
+): Promise<void> {
+  // Behind NAT, the address that this program uses may not work between the nodes.
+  const to = views.map(({ lines }) => lines.get(toId)).find((line) => line?.linked && !line.flags.includes('myself'));
+  const from = nodes[views.findIndex(({ viewer }) => viewer === fromId)];
+  if (from && to) await ask(from, 'CLUSTER', 'MEET', to.host, to.port, to.busPort);
 }

@@ -9,10 +9,10 @@ import { ReplyError } from '../../resp/reply-reader.js';
 import { arrayOf } from '../net/reply-decoder.js';
 import { countSlots, SLOT_COUNT, slotsIn } from '../plan.js';
 import { UserError } from '../user-error.js';
-import { primariesOf, send, setSlots, spreadChanges, viewOf } from './operations.js';
+import { isReplica, primariesOf, send, setSlots, spreadChanges, viewOf } from './operations.js';
 import { candidatesOf, chooseOwner, isOpen, type Repair, type SlotState } from './repair-plan.js';
-import { moveKeyByKey } from './reshard.js';
-import { countKeys, isReplica, type KeyMove, type MigrateOptions, moveKeys } from './slot-keys.js';
+import { keyMoveOf, markImporting, moveKeyByKey } from './reshard.js';
+import { countKeys, type KeyMove, type MigrateOptions, moveKeys } from './slot-keys.js';
 import { isReachable, type ReachableNode, type Survey } from './survey.js';
 
 export type SlotRepair = Repair<ReachableNode>;
@@ -108,7 +108,7 @@ export async function runRepairs(
       // Valkey takes a slot that it imports from a node without a claim. Both would then claim it, and one lose keys.
       const isClaimed = repair.claimants.length > 0;
       if (!isClaimed || repair.migrations.has(node)) await setSlots(node, [repair.slot], 'STABLE');
-      if (isClaimed) await markImporting(node, repair.slot, owner);
+      if (isClaimed) await markImporting(node, [repair.slot], owner);
     }
   }
   for (const node of primariesOf(survey)) {
@@ -121,22 +121,16 @@ export async function runRepairs(
   }
   if (coversAll) await spreadChanges(nodes, { mustBeUp: true });
   for (const repair of repairs.filter(({ claimants }) => claimants.length === 0))
-    for (const node of othersOf(repair, repair.owner)) await markImporting(node, repair.slot, repair.owner);
+    for (const node of othersOf(repair, repair.owner)) await markImporting(node, [repair.slot], repair.owner);
   const split = repairs.filter((repair) => isOpen(repair) || candidatesOf(repair).length > 1);
   const mover = { ...options, credentials: survey.credentials };
   // A primary that loses its last slot becomes a replica and drops all keys. So misplaced keys move before any slot.
   for (const repair of split) await collectStrayKeys(repair, mover);
   for (let pending = split; pending.length > 0; ) {
     const next = await nextToMove(pending);
-    await moveToOwner(next, mover, nodes);
+    await moveToOwner(survey, next, options);
     pending = pending.filter((repair) => repair !== next);
   }
-}
-
-/** An importing node may run MIGRATE in a slot that it does not own. It ignores gossip about the slot's owner. */
-async function markImporting(node: ReachableNode, slot: number, owner: ReachableNode): Promise<void> {
-  await setSlots(node, [slot], 'NODE', owner.id);
-  await setSlots(node, [slot], 'IMPORTING', owner.id);
 }
 
 /** Uses a transaction, because gossip could assign a slot again between DELSLOTS and ADDSLOTS. */
@@ -194,11 +188,11 @@ async function slotCountOf(node: ReachableNode): Promise<number> {
  * Clients use the keys on both sides of a migration. Cancelling it would hide those on the target until they are back,
  * so it is completed even if the slot then returns. It stays if it is the target's only slot, or was the source's.
  */
-async function moveToOwner(repair: SlotRepair, mover: Mover, nodes: readonly ReachableNode[]): Promise<void> {
+async function moveToOwner(survey: Survey, repair: SlotRepair, options: MigrateOptions): Promise<void> {
   const move = async (from: ReachableNode, to: ReachableNode): Promise<void> => {
     if (from === to || (await isReplica(to))) return;
-    await moveKeyByKey({ ...mover, from, to, slots: [repair.slot] });
-    await spreadChanges(nodes); // the next node that takes a slot must know the new epoch
+    await moveKeyByKey(keyMoveOf(survey, { from, to, slots: [repair.slot] }, options));
+    await spreadChanges(survey.nodes.filter(isReachable)); // the next node that takes a slot must know the new epoch
   };
   const target = askTargetOf(repair);
   await move(interimOwnerOf(repair), target ?? repair.owner);

@@ -1,14 +1,14 @@
 /** Counts the keys of slots and moves them with MIGRATE, in every database: a Valkey cluster can have several. */
 import { quote } from '../../base/quoting.js';
-import { fieldOf, keyCountsOf, parseInfo } from '../../client/info.js';
+import { keyCountsOf } from '../../client/info.js';
 import { type Reply, ReplyError } from '../../resp/reply-reader.js';
 import { type MigrationPlan, migrateCommand } from '../../slots/slot-migration.js';
 import type { Credentials } from '../net/connection.js';
 import { withoutArguments } from '../net/errors.js';
 import { firstFew, UserError } from '../user-error.js';
-import { ask, type CommandTarget, send, sendBatch, setSlots } from './operations.js';
+import { ask, type CommandTarget, infoOf, Refusal, send, sendBatch } from './operations.js';
 import type { Transfer } from './rebalance-plan.js';
-import type { ReachableNode } from './survey.js';
+import { type ReachableNode, SILENCE_MS } from './survey.js';
 
 export interface MigrateOptions {
   /** The maximum number of keys in one MIGRATE. */
@@ -30,7 +30,7 @@ export interface KeyMove extends Transfer<ReachableNode>, MigrateOptions {
 export type KeyCounts = ReadonlyMap<number, number>;
 
 async function inEachDatabase(node: CommandTarget, work: (database: number) => Promise<void>): Promise<void> {
-  const used = keyCountsOf(parseInfo(String(await send(node, 'INFO', 'keyspace')))).keys();
+  const used = keyCountsOf(await infoOf(node, 'keyspace')).keys();
   for (const database of new Set([0, ...used])) await inDatabase(node, database, () => work(database));
 }
 
@@ -42,7 +42,7 @@ async function inDatabase<T>(node: CommandTarget, database: number, work: () => 
 
 export async function countKeys(node: CommandTarget, slots: readonly number[]): Promise<KeyCounts> {
   const counts = new Map<number, number>();
-  const commands = slots.map((slot) => ['CLUSTER', 'COUNTKEYSINSLOT', String(slot)]);
+  const commands = slots.map((slot) => ['CLUSTER', 'COUNTKEYSINSLOT', slot]);
   await inEachDatabase(node, async () => {
     const replies = await sendBatch(node, commands);
     for (const [i, slot] of slots.entries()) {
@@ -53,33 +53,24 @@ export async function countKeys(node: CommandTarget, slots: readonly number[]): 
   return counts;
 }
 
-/** Moves keys until the source has none in the slots, which must be open on it. */
+/** Moves the keys that the source has in the slots, which must be open on it, one slot after the other. */
 export async function moveKeys(move: KeyMove): Promise<KeyCounts> {
+  const { from, slots, batchSize } = move;
   const counts = new Map<number, number>();
-  await inEachDatabase(move.from, async (database) => {
-    for (const slot of move.slots) {
-      for (;;) {
-        const keys = (await send(move.from, 'CLUSTER', 'GETKEYSINSLOT', slot, move.batchSize)) as Buffer[];
-        if (keys.length === 0) break;
-        await moveBatch(move, database, keys);
+  const listing = (slot: number): (string | number)[] => ['CLUSTER', 'GETKEYSINSLOT', slot, batchSize];
+  // The source reports a silent target itself, at MIGRATE's timeout.
+  from.connection.limitSilence(SILENCE_MS + move.timeoutMs);
+  await inEachDatabase(from, async (database) => {
+    const lists = await sendBatch(from, slots.map(listing));
+    for (const [i, slot] of slots.entries()) {
+      for (let keys = lists[i] as Buffer[]; keys.length > 0; ) {
+        const isLast = (await moveBatch(move, database, keys)) && keys.length < batchSize;
         counts.set(slot, (counts.get(slot) ?? 0) + keys.length);
+        keys = isLast ? [] : ((await send(from, ...listing(slot))) as Buffer[]);
       }
     }
-  });
+  }).finally(() => from.connection.limitSilence(SILENCE_MS));
   return counts;
-}
-
-/** Ends the migration of slots in which the source has no more keys. */
-export async function assignSlots({ from, to, slots }: Transfer<ReachableNode>): Promise<void> {
-  await setSlots(to, slots, 'NODE', to.id);
-  await setSlots(from, slots, 'NODE', to.id).catch(async (error) => {
-    // A source that hears from the target that it has lost its last slot becomes a replica and refuses SETSLOT.
-    if (!(await isReplica(from))) throw error;
-  });
-}
-
-export async function isReplica(node: ReachableNode): Promise<boolean> {
-  return fieldOf(String(await send(node, 'INFO', 'replication')), 'role') === 'slave';
 }
 
 function planOf({ from, to, credentials: { user, password }, ...rest }: KeyMove): MigrationPlan {
@@ -93,13 +84,13 @@ function planOf({ from, to, credentials: { user, password }, ...rest }: KeyMove)
   };
 }
 
-async function moveBatch(move: KeyMove, database: number, keys: readonly Buffer[]): Promise<void> {
+/** Returns false if the source may still have some of the keys. */
+export async function moveBatch(move: KeyMove, database: number, keys: readonly Buffer[]): Promise<boolean> {
   const { from, to } = move;
-  const source = { ...from, extraWaitMs: move.timeoutMs };
-  const reply = await ask(source, ...migrateCommand(planOf(move), keys, { database, replace: move.replaces }));
-  if (!(reply instanceof ReplyError)) return;
+  const reply = await ask(from, ...migrateCommand(planOf(move), keys, { database, replace: move.replaces }));
+  if (!(reply instanceof ReplyError)) return true;
   if (!reply.text.includes('BUSYKEY'))
-    throw new UserError(`${from.member.name} refused MIGRATE: ${withoutArguments(reply)}`);
+    throw new UserError(`${from.member.name} refused MIGRATE to ${to.member.name}: ${withoutArguments(reply)}`);
   // A MIGRATE that has timed out leaves equal copies. Of two different values, either may be the one that counts.
   const different: Buffer[] = [];
   for (const key of keys) {
@@ -107,13 +98,13 @@ async function moveBatch(move: KeyMove, database: number, keys: readonly Buffer[
     if (copies === 'different') different.push(key);
     if (copies !== 'equal') continue;
     if (move.isTargetServing) await sendAsking(from, 'DEL', key);
-    else await send(source, ...migrateCommand(planOf(move), [key], { database, replace: true }));
+    else await send(from, ...migrateCommand(planOf(move), [key], { database, replace: true }));
   }
-  if (different.length === 0) return;
-  throw new UserError(
+  if (different.length === 0) return false;
+  throw new Refusal(
     `These keys have different values on ${from.member.name} and ${to.member.name}, so their slot stays open:\n` +
-      `${firstFew(different.map(quote))}\nDelete the wrong copies with ASKING and DEL and run "sextet cli --cluster fix", ` +
-      `or run it with --cluster-replace to keep the values of ${from.member.name}`,
+      `${firstFew(different.map(quote))}\nDelete the wrong copies with ASKING and DEL, or keep the values of ` +
+      `${from.member.name} with "sextet cli --cluster fix ${to.host}:${to.member.port} --cluster-replace"`,
   );
 }
 

@@ -176,14 +176,14 @@ async function contactAddress(endpoint: Endpoint, id: string | null): Promise<Co
 /** Unlike in a discovery, each node that the entry lists gets a contact, also one without a usable address. */
 async function contactPeers(
   entry: Connection,
-  { address, key }: Endpoint,
+  { address, ...login }: Endpoint,
   isWanted: (line: NodeLine) => boolean = () => true,
 ): Promise<Contact[]> {
   const { viewer, lines } = parseView(await entry.text('CLUSTER', 'NODES'));
   const peers = [...lines.values()].filter(({ id, flags }) => id !== viewer && !flags.includes('handshake'));
   return Promise.all(
     peers.filter(isWanted).map(async ({ id, host, port }) => {
-      const contact = await contactAddress({ address: resolveClusterPeer({ host, port }, address), key }, id);
+      const contact = await contactAddress({ address: resolveClusterPeer({ host, port }, address), ...login }, id);
       const actualId = contact.connection && (await nodeIdOf(contact.connection).catch(() => ''));
       if (actualId === null || actualId === id) return contact;
       contact.connection?.close();

@@ -19,7 +19,7 @@ export interface Endpoint {
   readonly address: Address;
   readonly key: Credentials;
   /** Default: real sockets and timers. */
-  readonly host?: ClientHost;
+  readonly host?: ClientHost | undefined;
 }
 
 /** The result of connecting and authenticating. */

@@ -5,14 +5,18 @@
 import { connect } from 'node:net';
 import type { ByteLink, Host } from '../../base/host.js';
 import { type Address, formatAddress } from '../../client/address.js';
+import { unintercepted } from '../../server/net/unintercepted.js';
 import { realMonotonicMs, realTimeout, realWallMs } from '../../server/real-timers.js';
 import { certificateExpiryOf, connectSecurely, type Tls, TlsError } from '../tls/secure.js';
+import type { Clock } from '../wait.js';
 
 /** A TCP address, or the path of a Unix socket. */
 export type ServerAddress = Address | { readonly path: string };
 
 export interface ClientHost extends Pick<Host, 'monotonicMs' | 'wallMs' | 'random' | 'after'> {
   dial(address: ServerAddress, tls: Tls | null, events: TransportEvents): Transport;
+  /** Replaces the timer of `sleep`, for nodes whose clock moves only when it is advanced. */
+  elapse?(ms: number): Promise<void>;
 }
 
 export interface Transport extends Pick<ByteLink, 'pauseReading' | 'resumeReading' | 'close'> {
@@ -41,7 +45,7 @@ export const REAL_HOST: ClientHost = {
   dial(address, tls, { onUp, onBytes, onDown }) {
     const isSecure = tls !== null && 'host' in address;
     const target = 'host' in address ? { host: address.host, port: address.port } : { path: address.path };
-    const socket = isSecure ? connectSecurely(address, tls) : connect(target);
+    const socket = unintercepted(() => (isSecure ? connectSecurely(address, tls) : connect(target)));
     // Under Wine, an option that is set during the connection attempt makes it fail.
     socket.once('connect', () => socket.setNoDelay(true).setKeepAlive(true, KEEPALIVE_MS));
     socket.once(isSecure ? 'secureConnect' : 'connect', () => onUp(isSecure ? certificateExpiryOf(socket) : null));
@@ -60,7 +64,11 @@ export const REAL_HOST: ClientHost = {
 };
 
 export function sleep(host: ClientHost, ms: number): Promise<void> {
-  return new Promise((resolve) => host.after(ms, resolve));
+  return host.elapse?.(ms) ?? new Promise((resolve) => host.after(ms, resolve));
+}
+
+export function clockOf(host: ClientHost = REAL_HOST): Clock {
+  return { now: () => host.monotonicMs(), sleep: (ms) => sleep(host, ms) };
 }
 
 export function labelOf(address: ServerAddress): string {

@@ -34,8 +34,8 @@ export interface ConnectionOptions<Where extends ServerAddress = ServerAddress> 
   /** The time for which the server may be silent or loading while it owes a reply. Default: no limit. */
   readonly silenceMs?: number;
   /**
-   * The deadline for every step up to a usable connection: TCP, TLS, the login and `prepare`. The connection closes when
-   * it passes. With `silenceMs`, that limit applies to the replies instead. Default: 10 seconds.
+   * The deadline for every step up to a usable connection: TCP, TLS, the login and `prepare`. The connection closes
+   * when it passes. With `silenceMs`, that limit applies to the replies instead. Default: 10 seconds.
    */
   readonly connectTimeoutMs?: number;
   /** The first requests, such as a check of the server's identity. The connection closes if this rejects. */

@@ -36,7 +36,9 @@ export async function discover<Server>(from: readonly Endpoint[], explorer: Expl
       return false;
     });
     servers.push(...found.map(({ server }) => server));
-    next = found.flatMap(({ server, key }) => explorer.peersOf(server, knownIds).map((address) => ({ address, key })));
+    next = found.flatMap(({ server, key, host }) =>
+      explorer.peersOf(server, knownIds).map((address) => ({ address, key, host })),
+    );
   }
   return servers;
 }

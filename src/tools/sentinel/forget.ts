@@ -27,7 +27,7 @@ export async function forgetReplica(
     // RESET forgets every instance, and no failover is possible until the others are known again.
     const others = serversOf(description).length + reachable.length - 1;
     for (const { member, connection } of reachable)
-      await waitUntil('the sentinels to find the other nodes', async () => {
+      await waitUntil({ member, connection }, 'the sentinels to find the other nodes', async () => {
         const connected = (await readViews(connection))
           .filter(({ primary }) => primary.get('name') === PRIMARY_NAME)
           .flatMap((view) => [view.primary, ...view.replicas, ...view.sentinels])

@@ -1,5 +1,6 @@
 /** Waits until clients can find the replicas of a cluster. */
 import { announcementsFor, unlistedReplicasIn } from '../../client/listed-replicas.js';
+import { clockOf } from '../net/client-host.js';
 import type { Connection } from '../net/connection.js';
 import { parseView } from '../topology.js';
 import { until, within } from '../wait.js';
@@ -18,7 +19,8 @@ export async function untilReplicasListed(nodes: readonly Target[]): Promise<boo
     for (const [{ connection }, args] of announcements) await connection.ask(...args);
     return announcements.length === 0 || null;
   };
-  return (await until(() => within(POLLING.atMostMs, announce()), POLLING)) !== null;
+  const clock = clockOf(nodes[0]?.connection.host);
+  return (await until(() => within(POLLING.atMostMs, announce()), { ...POLLING, clock })) !== null;
 }
 
 async function viewersOf(nodes: readonly Target[]) {

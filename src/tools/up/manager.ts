@@ -327,6 +327,8 @@ export interface Verdict {
   readonly open: readonly string[];
   /** The same without the unserved slots. */
   readonly unsettled: readonly string[];
+  /** The same without the disputes. */
+  readonly unready: readonly string[];
   readonly views: readonly View[];
 }
 
@@ -337,13 +339,14 @@ export async function verdictOf(nodes: readonly ManagedNode[]): Promise<Verdict>
     replicationInfosOf(nodes),
   ]);
   const topology = mergeViews(views);
-  const unsettled = topology.disputes.map(describeDispute);
+  const unready: string[] = [];
   nodes.forEach(({ port }, i) => {
-    if (states[i] !== 'ok' && states[i] !== null) unsettled.push(`${port} reports cluster_state:${states[i]}`);
+    if (states[i] !== 'ok' && states[i] !== null) unready.push(`${port} reports cluster_state:${states[i]}`);
     const problem = durabilityProblem(infos[i]!, views[i]?.viewer ?? '', nodes.length);
-    if (problem !== null) unsettled.push(`${port} ${problem}`);
+    if (problem !== null) unready.push(`${port} ${problem}`);
   });
-  return { topology, views, unsettled, open: [...describeUnservedSlots(topology), ...unsettled] };
+  const unsettled = [...topology.disputes.map(describeDispute), ...unready];
+  return { topology, views, unsettled, unready, open: [...describeUnservedSlots(topology), ...unsettled] };
 }
 
 /** Returns null if the node lacks CLUSTER INFO, as one of the course project may. */

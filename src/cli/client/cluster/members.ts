@@ -7,12 +7,11 @@ import {
   type Shard,
   separateReplicas,
 } from '../../../tools/admin/create-plan.js';
+import { copyLibraries, librariesOf } from '../../../tools/admin/definitions.js';
 import {
   contentOf,
-  copyLibraries,
   createCluster,
   leaveCluster,
-  librariesOf,
   meet,
   requireSameDurability,
 } from '../../../tools/admin/membership.js';
@@ -171,7 +170,7 @@ function choosePrimary(context: Context, cluster: Cluster): ReachableNode | null
 
 async function copyFunctions(context: Context, from: ReachableNode, to: ReachableNode): Promise<void> {
   context.print('>>> Copying the function libraries');
-  if ((await librariesOf(to))?.length)
+  if ((await librariesOf(to))?.size)
     throw new Refusal('>>> New node already contains functions. FUNCTION FLUSH deletes them.');
   const isListed = await copyLibraries(from, to, (failure) => {
     throw new Refusal(`[ERR] ${failure}`);

@@ -3,6 +3,7 @@ import { replicasOf, spreadChanges } from '../../../tools/admin/operations.js';
 import type { Transfer } from '../../../tools/admin/rebalance-plan.js';
 import { balancesOf, planBalances, planReshard } from '../../../tools/admin/redis-cli-plans.js';
 import { ownersOf, type Primary, type ReshardControl, runTransfers } from '../../../tools/admin/reshard.js';
+import type { ReachableNode } from '../../../tools/admin/survey.js';
 import { SLOT_COUNT } from '../../../tools/plan.js';
 import { catchStopSignals } from '../../cluster/stop-request.js';
 import { describeNode, printCheck } from './check.js';
@@ -92,7 +93,7 @@ export async function rebalance(context: Context, cluster: Cluster): Promise<boo
   if (options.verbose)
     for (const { owner, surplus } of balances) context.print(`${owner.member.name} balance is ${surplus} slots`);
   const transfers = planBalances(balances);
-  const onMoved = ({ from, to, slots }: Transfer<Primary>): void => {
+  const onMoved = ({ from, to, slots }: Transfer<ReachableNode>): void => {
     const all = transfers.find((one) => one.from === from && one.to === to)?.slots ?? [];
     if (slots[0] === all[0]) context.print(`Moving ${all.length} slots from ${from.member.name} to ${to.member.name}`);
     terminal.writeBytes(Buffer.alloc(slots.length, '#'));

@@ -1,0 +1,137 @@
+/**
+ * The last step of a key-by-key move: the target takes slots that are open on both nodes and empty on the source.
+ *
+ *    source's replicas   PAUSE ──────────────────────────────────────── know the claim, UNPAUSE
+ *    source                    a write, count the keys                                          SETSLOT NODE
+ *    target                                             claim, broadcast
+ *
+ * The claim gets its config epoch without a vote. A replica of the source that is elected at the same moment can get an
+ * equal or higher one, and the target then deletes the only copy of the slots' keys. A paused replica does not apply its
+ * primary's writes, so it cannot catch up for a manual failover that begins after the write. A manual failover that has
+ * begun earlier holds the write, which then fails. No primary is paused, and the pause ends by itself.
+ */
+import { type Reply, ReplyError } from '../../resp/reply-reader.js';
+import type { Argument } from '../net/batch.js';
+import { rangesOf, slotsIn } from '../plan.js';
+import { UserError } from '../user-error.js';
+import { announce, ask, askBatch, isReplica, missingAfter, setSlots, viewOf, waitUntil } from './operations.js';
+import type { Transfer } from './rebalance-plan.js';
+import { countKeys } from './slot-keys.js';
+import type { ReachableNode } from './survey.js';
+
+export interface Handoff extends Transfer<ReachableNode> {
+  /** The reachable replicas of the source. */
+  readonly replicas: readonly ReachableNode[];
+}
+
+const PAUSE_MS = 1000;
+/** A write that is replicated and changes nothing. The payload has no library: only RDB version 10 and its CRC-64. */
+const EMPTY_WRITE = ['FUNCTION', 'RESTORE', Buffer.from('0a005d9b5c400f7fa2da', 'hex')];
+
+/**
+ * Waits until the target can outrank the source: it must know the source's epoch, and no collision may be about to raise
+ * that epoch.
+ *
+ * A target without slots first takes the highest epoch. If it fails, only a replica that replaces it is then promoted
+ * with a higher one, and open-slots-plan.ts relies on that.
+ */
+export async function prepareEpochs({ from, to }: Transfer<ReachableNode>): Promise<void> {
+  const nodes = [from, to];
+  const announced = new Set<string>();
+  let hasBumped = false;
+  await waitUntil(from, 'the nodes to agree on their config epochs', async () => {
+    const views = await Promise.all(nodes.map(viewOf));
+    const [source, target] = views.map(({ lines, viewer }) => lines.get(viewer));
+    const isNew = target?.slots.length === 0;
+    if (isNew && !hasBumped) {
+      hasBumped = true;
+      if (String(await ask(to, 'CLUSTER', 'BUMPEPOCH')).startsWith('BUMPED')) return ['a new epoch'];
+    }
+    const missing: string[] = [];
+    for (const [about, view] of [[source, views[1]] as const, [isNew ? target : undefined, views[0]] as const]) {
+      if (!about || !view || (view.lines.get(about.id)?.configEpoch ?? 0) >= about.configEpoch) continue;
+      missing.push(`the epoch of ${about.port} is not known yet`);
+      if (announced.size < announced.add(`${about.id} ${about.configEpoch}`).size)
+        await announce(nodes, views, about.id, view.viewer);
+    }
+    const rivals = [...(views[0]?.lines.values() ?? [])].filter(
+      ({ id, role, configEpoch, linked, flags }) =>
+        id > from.id && role === 'primary' && configEpoch === source?.configEpoch && linked && flags.length === 1,
+    );
+    return [...missing, ...rivals.map(({ port }) => `${port} has the same config epoch as ${from.member.name}`)];
+  });
+}
+
+/** Returns false, and changes nothing, if the source still has keys in the slots. */
+export async function handOff({ from, to, slots, replicas }: Handoff): Promise<boolean> {
+  const isClaimed = await withoutManualFailover(from, replicas, async () => {
+    if ((await countKeys(from, slots)).size > 0) return false;
+    await claim(to, slots);
+    await missingAfter(PAUSE_MS, from, async () => {
+      const known = await Promise.all(replicas.map((node) => knowsOwner(node, to, slots)));
+      return known.includes(false) ? ['the claim'] : [];
+    });
+    return true;
+  });
+  if (!isClaimed) return false;
+  await setSlots(from, slots, 'NODE', to.id).catch(async (error) => {
+    // A source that hears from the target that it has lost its last slot becomes a replica and refuses SETSLOT.
+    if (!(await isReplica(from))) throw error;
+  });
+  return true;
+}
+
+/**
+ * Runs short work during which no manual failover can promote one of the replicas. If a server refuses the pause or the
+ * write, the work runs without that protection, as redis-cli's does.
+ */
+export async function withoutManualFailover<T>(
+  primary: ReachableNode,
+  replicas: readonly ReachableNode[],
+  work: () => Promise<T>,
+): Promise<T> {
+  try {
+    await Promise.all(replicas.map((node) => ask(node, 'CLIENT', 'PAUSE', PAUSE_MS, 'WRITE')));
+    if (replicas.length > 0) await ask(primary, ...EMPTY_WRITE);
+    if (await isReplica(primary)) throw new UserError(`${primary.member.name} has become a replica`);
+    return await work();
+  } finally {
+    await Promise.allSettled(replicas.map((node) => ask(node, 'CLIENT', 'UNPAUSE')));
+  }
+}
+
+async function knowsOwner(node: ReachableNode, owner: ReachableNode, slots: readonly number[]): Promise<boolean> {
+  const known = new Set(slotsIn((await viewOf(node)).lines.get(owner.id)?.slots ?? []));
+  return slots.every((slot) => known.has(slot));
+}
+
+/**
+ * Each SETSLOT NODE costs the target an fsync and a broadcast. So a transaction takes all slots but the last, whose
+ * SETSLOT NODE broadcasts the result. If the server refuses the transaction, as a full one does, each slot takes the slow
+ * way.
+ *
+ * The write makes the claim wait for a manual failover of the target, and then fail. ADDSLOTS alone would work on a
+ * replica. A manual failover that begins later tells the replica about the claim.
+ */
+async function claim(to: ReachableNode, slots: readonly number[]): Promise<void> {
+  const hasReplicas = [...(await viewOf(to)).lines.values()].some(({ primaryId }) => primaryId === to.id);
+  const guard = hasReplicas ? [EMPTY_WRITE] : [];
+  const assign = (slot: number): Argument[] => ['CLUSTER', 'SETSLOT', slot, 'NODE', to.id];
+  const isError = (reply: Reply): boolean => reply instanceof ReplyError;
+  const bounds = rangesOf(slots.slice(0, -1)).flatMap((range) => [range.from, range.to]);
+  if (bounds.length > 0 && !isError(await ask(to, 'MULTI'))) {
+    const replies = await askBatch(to, [
+      ...guard,
+      ['CLUSTER', 'DELSLOTSRANGE', ...bounds],
+      ['CLUSTER', 'ADDSLOTSRANGE', ...bounds],
+      ['CLUSTER', 'BUMPEPOCH'],
+      ['EXEC'],
+      ...slots.slice(-1).map(assign),
+    ]);
+    if (!replies.flat().some(isError)) return;
+  }
+  const replies = await askBatch(to, [...guard, ...slots.map(assign)]);
+  // This repeats the commands that have failed, and reports the error.
+  const failed = slots.filter((_, i) => isError(replies[guard.length + i] ?? null));
+  await setSlots(to, failed, 'NODE', to.id);
+}

@@ -1,0 +1,117 @@
+/**
+ * Completes what an interrupted move has left: open slots, and keys on a primary that does not own their slot.
+ * open-slots-plan.ts decides where each slot goes.
+ *
+ * A failover removes a node's marks, and CLUSTER FORGET the marks that name the node. So the primaries are also asked for
+ * their keys. A node keeps its importing mark until it has no key in the slot.
+ */
+import { fieldOf } from '../../client/info.js';
+import { countSlots, formatRanges, rangesOf, SLOT_COUNT } from '../plan.js';
+import { planOpenSlots, type OpenSlot as Planned, type PrimaryState } from './open-slots-plan.js';
+import { NodeDown, primariesOf, Refusal, setSlots, viewOf, waitForAgreement } from './operations.js';
+import type { Transfer } from './rebalance-plan.js';
+import { DEFAULT_MIGRATE, countKeys, moveKeys } from './slot-keys.js';
+import { keyMoveOf, markImporting, openSlots, runTransfers } from './reshard.js';
+import { isReachable, type ReachableNode, type Survey } from './survey.js';
+
+type Holder = ReachableNode & PrimaryState;
+export type OpenSlot = Planned<Holder>;
+
+export const ALL_SLOTS: readonly number[] = Array.from({ length: SLOT_COUNT }, (_, slot) => slot);
+
+/** Finds the open slots, and those among `searched` that have keys on another primary than their owner. */
+export async function findOpenSlots(survey: Survey, searched: readonly number[]): Promise<OpenSlot[]> {
+  const primaries = primariesOf(survey);
+  const marked = primaries.flatMap(({ line }) => line.moves.map(({ slot }) => slot));
+  const withStrays = async (node: ReachableNode): Promise<Holder> => {
+    const isCounted = new Uint8Array(SLOT_COUNT);
+    for (const slot of node.usage?.keys === 0 ? marked : [...marked, ...searched]) isCounted[slot] = 1;
+    for (const { from, to } of node.line.slots) isCounted.fill(0, from, to + 1);
+    const slots = ALL_SLOTS.filter((slot) => isCounted[slot] === 1);
+    const strays = new Set(slots.length === 0 ? [] : (await countKeys(node, slots)).keys());
+    return { ...node, strays, wasPromoted: /[^0]/.test(fieldOf(node.info, 'master_replid2')) };
+  };
+  const views = marked.length === 0 ? [] : await Promise.all(primaries.map(viewOf));
+  const lines = new Map(views.flatMap((view) => [...view.lines]));
+  for (const { id, line } of survey.nodes.filter(isReachable)) lines.set(id, line);
+  return planOpenSlots(await Promise.all(primaries.map(withStrays)), lines);
+}
+
+export function canComplete({ owner, downId }: OpenSlot): boolean {
+  return owner !== undefined && downId === undefined;
+}
+
+export function requireCompletable(survey: Survey, open: readonly OpenSlot[]): void {
+  const stuck = open.filter((one) => !canComplete(one));
+  const [first] = stuck;
+  if (first === undefined) return;
+  const slots = formatRanges(rangesOf(stuck.map(({ slot }) => slot)));
+  const { host, member } = first.owner ?? first.holders[0] ?? (first.marked[0] as Holder);
+  const fix = `sextet cli --cluster fix ${host}:${member.port}`;
+  const down = survey.nodes.find(({ id, failure }) => (first.downId ? id === first.downId : failure !== null));
+  if (!down?.failure) throw new Refusal(`The migration of these slots cannot be resumed: ${slots}. Run "${fix}"`);
+  throw new NodeDown(
+    `${down.failure}\nIt may have the only copy of keys in these open slots: ${slots}. Restart it, or give those keys ` +
+      `up with "${fix} --cluster-fix-with-unreachable-masters"`,
+  );
+}
+
+/** Returns the migrations among the open slots. */
+export function migrationsIn(open: readonly OpenSlot[]): Transfer<Holder>[] {
+  return transfersOf(
+    open.flatMap(({ slot, owner, target }) => (owner && target ? { from: owner, to: target, slot } : [])),
+  );
+}
+
+function transfersOf(moves: readonly { from: Holder; to: Holder; slot: number }[]): Transfer<Holder>[] {
+  const transfers = new Map<string, Transfer<Holder> & { slots: number[] }>();
+  for (const { from, to, slot } of moves) {
+    const pair = `${from.id} ${to.id}`;
+    if (transfers.get(pair)?.slots.push(slot) === undefined) transfers.set(pair, { from, to, slots: [slot] });
+  }
+  return [...transfers.values()];
+}
+
+/** Marks each migration on its present two sides. Until then, clients cannot reach the keys that have moved. */
+export async function reopen(open: readonly OpenSlot[]): Promise<void> {
+  for (const transfer of migrationsIn(open)) await openSlots(transfer);
+}
+
+/**
+ * Gathers the keys of the slots that stay, and then completes the migrations. A slot with keys on a third node needs a
+ * second call, after a new survey.
+ */
+export async function completeOpenSlots(survey: Survey, open: readonly OpenSlot[]): Promise<void> {
+  const nodes = survey.nodes.filter(isReachable);
+  await reopen(open);
+  await waitForAgreement(nodes, { mustBeUp: true });
+  const staying = open.filter(({ target }) => target === undefined);
+  for (const node of new Set(staying.flatMap(({ marked }) => marked))) {
+    const empty = staying.filter(({ marked, holders }) => marked.includes(node) && !holders.includes(node));
+    await setSlots(
+      node,
+      empty.map(({ slot }) => slot),
+      'STABLE',
+    );
+  }
+  const returns = staying.flatMap(({ slot, owner, holders }) =>
+    owner ? holders.map((from) => ({ from, to: owner, slot })) : [],
+  );
+  for (const transfer of transfersOf(returns)) {
+    await markImporting(transfer.from, transfer.slots, transfer.to);
+    await moveKeys({ ...keyMoveOf(survey, transfer), isTargetServing: true });
+    const left = await countKeys(transfer.from, transfer.slots);
+    await setSlots(
+      transfer.from,
+      transfer.slots.filter((slot) => !left.has(slot)),
+      'STABLE',
+    );
+  }
+  // A primary that loses its last slot becomes a replica, and drops its keys of other slots.
+  const migrations = migrationsIn(open);
+  const wouldDropKeys = ({ from }: Transfer<Holder>): boolean =>
+    from.strays.size > 0 &&
+    migrations.flatMap((one) => (one.from === from ? one.slots : [])).length === countSlots(from.line.slots);
+  const safe = migrations.filter((transfer) => !wouldDropKeys(transfer));
+  await runTransfers(survey, safe, { migrate: DEFAULT_MIGRATE });
+}
