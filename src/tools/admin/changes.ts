@@ -124,8 +124,8 @@ function isReadyToMove(survey: Survey): Promise<boolean> {
 }
 
 /**
- * Completes the open slots that `isNeeded` selects, or throws. `completesAll` adds the others, as far as their nodes are
- * up. Returns false if there was nothing to do.
+ * Completes the open slots that `isNeeded` selects, or throws. `completesAll` adds the others, as far as their nodes
+ * are up. Returns false if there was nothing to do.
  */
 async function finishOpenSlots(
   operator: Operator,
@@ -393,8 +393,8 @@ export interface Promotion {
 }
 
 /**
- * Promotes a replica, or the best replica of a primary. Only Valkey replicates CLUSTER SETSLOT, so the shard's open slots
- * are then opened again.
+ * Promotes a replica, or the best replica of a primary. Only Valkey replicates CLUSTER SETSLOT, so the shard's open
+ * slots are then opened again.
  *
  * A second run would undo the first, so `operator.advice` must name another command. It follows only the failures after
  * the promotion.

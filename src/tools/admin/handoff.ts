@@ -6,9 +6,9 @@
  *    target                                             claim, broadcast
  *
  * The claim gets its config epoch without a vote. A replica of the source that is elected at the same moment can get an
- * equal or higher one, and the target then deletes the only copy of the slots' keys. A paused replica does not apply its
- * primary's writes, so it cannot catch up for a manual failover that begins after the write. A manual failover that has
- * begun earlier holds the write, which then fails. No primary is paused, and the pause ends by itself.
+ * equal or higher one, and the target then deletes the only copy of the slots' keys. A paused replica does not apply
+ * its primary's writes, so it cannot catch up for a manual failover that begins after the write. A manual failover that
+ * has begun earlier holds the write, which then fails. No primary is paused, and the pause ends by itself.
  */
 import { type Reply, ReplyError } from '../../resp/reply-reader.js';
 import type { Argument } from '../net/batch.js';
@@ -29,8 +29,8 @@ const PAUSE_MS = 1000;
 const EMPTY_WRITE = ['FUNCTION', 'RESTORE', Buffer.from('0a005d9b5c400f7fa2da', 'hex')];
 
 /**
- * Waits until the target can outrank the source: it must know the source's epoch, and no collision may be about to raise
- * that epoch.
+ * Waits until the target can outrank the source: it must know the source's epoch, and no collision may be about to
+ * raise that epoch.
  *
  * A target without slots first takes the highest epoch. If it fails, only a replica that replaces it is then promoted
  * with a higher one, and open-slots-plan.ts relies on that.
@@ -107,8 +107,8 @@ async function knowsOwner(node: ReachableNode, owner: ReachableNode, slots: read
 
 /**
  * Each SETSLOT NODE costs the target an fsync and a broadcast. So a transaction takes all slots but the last, whose
- * SETSLOT NODE broadcasts the result. If the server refuses the transaction, as a full one does, each slot takes the slow
- * way.
+ * SETSLOT NODE broadcasts the result. If the server refuses the transaction, as a full one does, each slot takes the
+ * slow way.
  *
  * The write makes the claim wait for a manual failover of the target, and then fail. ADDSLOTS alone would work on a
  * replica. A manual failover that begins later tells the replica about the claim.

@@ -32,7 +32,8 @@ export async function withMembersLocked<T>(
 
 /**
  * Creates a node with the configuration of the first node, and starts it. In a cluster it joins as a primary without
- * slots. Otherwise it becomes a replica of `primary`. `adviceFor` says how to go on after a failure that leaves the node.
+ * slots. Otherwise it becomes a replica of `primary`. `adviceFor` says how to go on after a failure that leaves the
+ * node.
  */
 export async function addMember(
   { dir, description }: LocalTarget,

@@ -2,8 +2,8 @@
  * Completes what an interrupted move has left: open slots, and keys on a primary that does not own their slot.
  * open-slots-plan.ts decides where each slot goes.
  *
- * A failover removes a node's marks, and CLUSTER FORGET the marks that name the node. So the primaries are also asked for
- * their keys. A node keeps its importing mark until it has no key in the slot.
+ * A failover removes a node's marks, and CLUSTER FORGET the marks that name the node. So the primaries are also asked
+ * for their keys. A node keeps its importing mark until it has no key in the slot.
  */
 import { fieldOf } from '../../client/info.js';
 import { countSlots, formatRanges, rangesOf, SLOT_COUNT } from '../plan.js';

@@ -162,8 +162,8 @@ function verdictOn(nodes: readonly CommandTarget[]): ReturnType<typeof verdictOf
 }
 
 /**
- * Waits until the nodes know each other's roles and slots. Nodes that lack a link between them do not prevent that. With
- * `mustBeUp`, also waits for state `ok`, which a new node reaches two seconds after its start.
+ * Waits until the nodes know each other's roles and slots. Nodes that lack a link between them do not prevent that.
+ * With `mustBeUp`, also waits for state `ok`, which a new node reaches two seconds after its start.
  */
 export function waitForAgreement(nodes: readonly CommandTarget[], { mustBeUp = false } = {}): Promise<void> {
   const clock = clockOf(nodes[0]?.connection.host);
@@ -183,8 +183,8 @@ export function waitForAgreement(nodes: readonly CommandTarget[], { mustBeUp = f
 }
 
 /**
- * Waits until the nodes agree and have all their links. It does not leave the news to gossip, which can take half a node
- * timeout, and also introduces the nodes that do not know each other.
+ * Waits until the nodes agree and have all their links. It does not leave the news to gossip, which can take half a
+ * node timeout, and also introduces the nodes that do not know each other.
  */
 export function spreadChanges(nodes: readonly CommandTarget[], { mustBeUp = false } = {}): Promise<void> {
   return waitUntil(nodes[0], 'the nodes to agree over their cluster bus ports', async () => {

@@ -35,8 +35,8 @@ export interface ReshardControl {
 }
 
 /**
- * Each step makes both nodes save nodes.conf, so slots move in groups. Clients get ASK for the open group, and a failover
- * hides its keys for a moment. A group therefore exceeds the smallest size only while it has few keys.
+ * Each step makes both nodes save nodes.conf, so slots move in groups. Clients get ASK for the open group, and a
+ * failover hides its keys for a moment. A group therefore exceeds the smallest size only while it has few keys.
  */
 const GROUP = { minSlots: 64, maxSlots: 2048, maxKeys: 1000 };
 /** An atomic migration cannot be interrupted and shows no progress, so it also moves a limited group. */
@@ -176,8 +176,8 @@ export async function openSlots({ from, to, slots }: Transfer<ReachableNode>): P
 }
 
 /**
- * An importing node may run MIGRATE in a slot that it does not own. It ignores gossip about the slot's owner, so after a
- * failover it must be told.
+ * An importing node may run MIGRATE in a slot that it does not own. It ignores gossip about the slot's owner, so after
+ * a failover it must be told.
  */
 export async function markImporting(
   node: ReachableNode,
