@@ -278,7 +278,7 @@ export const PARTS = [
     long: ['', '--nodes real', '--nodes real --profile valkey-9 --only safety'],
   }),
   part('cluster-operator', "an operator's commands, beside real nodes", js('cluster/operator/run.mjs'), {
-    ci: ['--steps reuse:0 --steps forget:1:0 --steps del-node:3,meet:4:3'],
+    ci: ['--steps reuse:2 --steps forget:1:0 --steps del-node:4 --steps del-node:3,meet:4:3'],
     release: ['--cases 40', ...NEWER_PROFILES.map((profile) => `${profile} --cases 12`)],
     long: ['--profile redis-7.0', ...NEWER_PROFILES].map((profile) => `${profile} --cases 120`),
   }),

@@ -32,11 +32,15 @@ async function reuse(node) {
   await writeKeys(node, 'new');
 }
 
-/** The command only starts a failover. A script waits for the result, which may never come. */
-async function failOver(node, ...how) {
+/** The command only starts a failover. A script waits until the nodes know the result, which may never come. */
+async function failOver(node, nodes, ...how) {
   if ((await cluster(node, 'FAILOVER', ...how)) !== 'OK') return;
   const giveUpAt = performance.now() + FAILOVER_TIMEOUT_MS;
-  await until(async () => (await node.field('replication', 'role')) === 'master' || performance.now() > giveUpAt);
+  const isKnown = async () => {
+    const lists = await Promise.all(nodes.map((each) => cluster(each, 'NODES')));
+    return !new RegExp(`^${node.id} \\S+ \\S*slave`, 'm').test(lists.join('\n'));
+  };
+  await until(async () => (await isKnown()) || performance.now() > giveUpAt);
 }
 
 async function forgetEverywhere(node, nodes) {
@@ -68,9 +72,9 @@ const COMMANDS = {
   'del-node':   [SPARE, (node, _, nodes) => deleteNode(node, nodes)],
   'meet':       [ANY,   (node, other) => node.meet(other)],
   'replicate':  [SPARE, (node, other) => cluster(node, 'REPLICATE', other.id)],
-  'failover':   [SPARE, (node) => failOver(node)],
-  'force':      [SPARE, (node) => failOver(node, 'FORCE')],
-  'takeover':   [SPARE, (node) => failOver(node, 'TAKEOVER')],
+  'failover':   [SPARE, (node, _, nodes) => failOver(node, nodes)],
+  'force':      [SPARE, (node, _, nodes) => failOver(node, nodes, 'FORCE')],
+  'takeover':   [SPARE, (node, _, nodes) => failOver(node, nodes, 'TAKEOVER')],
   'setslot':    [ANY,   (node, _, nodes) => assignSlot(node, nodes)],
   'bumpepoch':  [ANY,   (node) => cluster(node, 'BUMPEPOCH')],
 };

@@ -1,4 +1,4 @@
-/** The differences that the manual lists. Each needs its evidence in a log, and excuses only a part of the views. */
+/** The differences that the manual lists. Each needs its evidence, and excuses only a part of the views. */
 
 /** Valkey logs this when it undoes RESET or FORGET (docs/PROFILES.md). After FORGET, its nodes then never settle. */
 export const VALKEY_MEET = 'Sending MEET packet';
@@ -20,5 +20,17 @@ const ROWS = [
 export function rowFor(ours, real) {
   const applies = ([, line, part]) =>
     line.test(ours.log) && String(ours.views.map(part)) === String(real.views.map(part));
+  if (keepsLostKeys(ours.views, real.views)) return 'Deletes the keys of a slot that it lost without propagating';
   return ROWS.find(applies)?.[0] ?? null;
+}
+
+/** True if the only difference is that real replicas have more keys than their primaries, and ours have as many. */
+function keepsLostKeys(ours, real) {
+  const keysOf = (view) => Number.parseInt(view, 10);
+  return ours.every((view, i) => {
+    if (view === real[i]) return true;
+    const primary = ours[new RegExp(`; ${i}'? replica of (\\d)`).exec(view)?.[1]];
+    const isInSync = primary !== undefined && keysOf(view) === keysOf(primary);
+    return isInSync && keysOf(real[i]) > keysOf(view) && withoutKeys(view) === withoutKeys(real[i]);
+  });
 }
