@@ -51,7 +51,7 @@ function evaluate(name) {
     const { Bundle } = vm.runInThisContext(loader, { filename: 'sextet/dist/loader.cjs' })(builtin);
     bundles.set(path, new Bundle(name, path));
   }
-  return bundles.get(path).instantiate(builtin, Error);
+  return bundles.get(path).instantiate(builtin, globalThis);
 }
 
 function howToBuild() {

@@ -61,8 +61,8 @@ const ONLY_USED_FILES = {
   },
 };
 
-/** The loader passes these to each part. The last one is for src/embed/error.ts. */
-const PARAMETERS = 'require, module, bundleLoader, CallersError';
+/** The loader passes these to each part. The last one is for src/server/callers-global.ts. */
+const PARAMETERS = 'require, module, bundleLoader, callersGlobal';
 
 const OPTIONS = {
   absWorkingDir: ROOT,

@@ -2,17 +2,14 @@
  * The error class of the embedded API.
  *
  * Jest runs each test file in its own realm, where `instanceof Error` is false for errors created outside it. The
- * bundle loader runs in that realm too, and passes its `Error` to the bundle.
+ * class therefore extends the caller's `Error`.
  */
+import { CALLERS_GLOBAL } from '../server/callers-global.js';
 import type { ErrorCode, FailedCase } from './public.js';
 
-/** Passed in by bin/run-bundle.js. Undefined when the sources run unbundled. */
-declare const CallersError: ErrorConstructor | undefined;
-
-const BaseError = typeof CallersError === 'undefined' ? Error : CallersError;
 const BRAND = Symbol.for('sextet.error');
 
-export class SextetError extends BaseError {
+export class SextetError extends CALLERS_GLOBAL.Error {
   declare readonly failures?: readonly FailedCase[];
 
   constructor(
@@ -38,7 +35,7 @@ Object.defineProperties(SextetError.prototype, {
  * test, so they get the stack of the call instead.
  */
 export async function withCallerStack<T>(run: () => Promise<T>): Promise<T> {
-  const call = new BaseError();
+  const call = new CALLERS_GLOBAL.Error();
   try {
     return await run();
   } catch (error) {

@@ -80,7 +80,7 @@ export class Bundle {
   }
 
   /** Returns the exports of a new instance. Instances share compiled code, but no variables. */
-  instantiate(builtin: BundleLoader['builtin'], CallersError: ErrorConstructor): unknown {
+  instantiate(builtin: BundleLoader['builtin'], callersGlobal: typeof globalThis): unknown {
     const { path } = this;
     const module = { exports: {} };
     const loaded = new Map<string, unknown>();
@@ -91,7 +91,7 @@ export class Bundle {
       builtin,
       load: (part) => {
         if (!loaded.has(part))
-          loaded.set(part, this.scriptOf(part).runInThisContext()(builtin, module, loader, CallersError));
+          loaded.set(part, this.scriptOf(part).runInThisContext()(builtin, module, loader, callersGlobal));
         return loaded.get(part);
       },
       save: (stage) => this.save(stage),

@@ -4,6 +4,8 @@
  *
  * Both offer this hook to their own copies. It is undocumented, so nothing may take its effect for granted.
  */
+import { CALLERS_GLOBAL } from '../callers-global.js';
+
 interface InterceptorHook {
   /** The first connection that `open` makes is not intercepted. */
   run<T>(open: () => T): T;
@@ -12,7 +14,7 @@ interface InterceptorHook {
 
 /** `open` must call `connect` synchronously. */
 export function unintercepted<T>(open: () => T): T {
-  const hook = (globalThis as Record<string, unknown>).__MSW_INTERNAL_CONNECTION_CONTEXT as InterceptorHook | undefined;
+  const hook = Reflect.get(CALLERS_GLOBAL, '__MSW_INTERNAL_CONNECTION_CONTEXT') as InterceptorHook | undefined;
   if (hook?.run === undefined) return open();
   return hook.run(() => {
     const socket = open();

@@ -243,6 +243,28 @@ test('errors are instances of the Error class of the calling realm', () => {
   expect([out, err]).toEqual(['true\n'.repeat(6), '']);
 });
 
+/** nock and msw put their hook for exempt connections on the global object of the realm that loads them. */
+const HOOKED = `
+  const { startServer } = require('sextet');
+  let exempted = 0;
+  globalThis.__MSW_INTERNAL_CONNECTION_CONTEXT = { run: (open) => (exempted++, open()) };
+  (async () => {
+    for (const isolation of ['none', 'process']) {
+      exempted = 0;
+      const server = await startServer({ isolation });
+      await server.command('PING');
+      await server.close();
+      console.log(exempted > 0);
+    }
+  })();`;
+
+test("sextet's own connections bypass an interceptor of the calling realm", () => {
+  writeFileSync(join(project, 'realm.cjs'), REALM);
+  writeFileSync(join(project, 'hooked.cjs'), HOOKED);
+  const { out, err } = run(project, process.execPath, 'realm.cjs', join(project, 'hooked.cjs'));
+  expect([out, err]).toEqual(['true\n'.repeat(2), '']);
+});
+
 /** Valid and invalid uses of the public types. It is compiled as both an ES module and CommonJS. */
 const TYPES = `
   import { startCluster, startServer, type Cluster, type Reply, type Server } from 'sextet';
