@@ -1,5 +1,5 @@
 /**
- * The keys that a user may read according to the key patterns of any selector, whatever its commands and databases.
+ * The keys that a user may read according to the key patterns and databases of any selector, whatever its commands.
  * Later changes to the user have no effect, because they replace its selectors.
  */
 import type { Selector } from './selector.js';
@@ -12,20 +12,27 @@ export class ReadableKeys {
   /** Without a user, no key is readable. */
   constructor(user: User | null) {
     this.selectors = user === null ? [] : [user.root, ...user.others];
-    this.isAll = this.selectors.some(({ readsAllKeys }) => readsAllKeys);
+    this.isAll = this.selectors.some((selector) => selector.readsAllKeys && selector.allowsAllDatabases);
   }
 
-  has(key: Uint8Array): boolean {
-    for (const selector of this.selectors) if (selector.readsKey(key, 0, key.length)) return true;
-    return false;
+  /** Returns true if the key is readable in any of these databases. */
+  has({ key, databases }: { readonly key: Uint8Array; readonly databases: readonly number[] }): boolean {
+    return this.selectors.some(
+      (selector) => databases.some((n) => selector.allowsDatabase(n)) && selector.readsKey(key, 0, key.length),
+    );
   }
 
   /** Compares patterns by their text, so the result is false for `a*` and `ab*` although one includes the other. */
   includes(other: ReadableKeys): boolean {
-    if (this.isAll || other.selectors.every((selector, i) => selector === this.selectors[i])) return true;
-    const patterns = new Set(this.selectors.flatMap(({ readPatterns }) => readPatterns));
     return (
-      !other.isAll && other.selectors.every(({ readPatterns }) => readPatterns.every((text) => patterns.has(text)))
+      this.isAll || other.selectors.every((selector, i) => selector === this.selectors[i] || this.covers(selector))
     );
+  }
+
+  private covers(other: Selector): boolean {
+    const selectors = this.selectors.filter((selector) => selector.allowsDatabasesOf(other));
+    if (selectors.some(({ readsAllKeys }) => readsAllKeys)) return true;
+    const patterns = new Set(selectors.flatMap(({ readPatterns }) => readPatterns));
+    return !other.readsAllKeys && other.readPatterns.every((text) => patterns.has(text));
   }
 }

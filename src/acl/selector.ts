@@ -269,6 +269,18 @@ export class Selector {
     return this.allKeys;
   }
 
+  allowsDatabase(database: number): boolean {
+    return this.databases?.has(database) ?? true;
+  }
+
+  get allowsAllDatabases(): boolean {
+    return this.databases === null;
+  }
+
+  allowsDatabasesOf({ databases }: Selector): boolean {
+    return databases === null ? this.allowsAllDatabases : [...databases].every((n) => this.allowsDatabase(n));
+  }
+
   /** The key patterns that allow reading. `allkeys` is not among them. */
   get readPatterns(): string[] {
     return [...this.keys].filter(([, { permissions }]) => (permissions & READS) !== 0).map(([text]) => text);

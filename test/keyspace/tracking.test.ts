@@ -75,13 +75,14 @@ describe('ChangedKeys', () => {
         for (const by of [1, 2])
           for (let i = 0; i < count; i++) {
             const key = Buffer.from(keyOf(i), 'latin1');
-            expect(changed.record(key, 0, key.length, by)).toBe(true);
+            expect(changed.record(by % 2, key, 0, key.length, by)).toBe(true);
           }
         const all = changed.takeAll();
         const expected = Array.from({ length: count }, (_, i) => ({ key: keyOf(i), by: 2, at: before + count + i }));
         expect(all.map(({ key, by, at }) => ({ key: key.toString('latin1'), by, at }))).toEqual(
           expected.sort((a, b) => (a.key < b.key ? -1 : 1)),
         );
+        expect(new Set(all.map(({ databases }) => databases.join()))).toEqual(new Set(['1,0']));
         expect(changed.takeAll()).toEqual([]);
       }
     },

@@ -171,7 +171,7 @@ export class SlotTrimmer implements SlotTrimmerApi {
     const { engine, keyEvents } = this.node;
     const db = job.databases[0]!;
     const visit = (e: number): void => {
-      keyEvents.keyTrimmed(db.bytes(e), db.keyOffset(e), db.keyLength(e));
+      keyEvents.keyTrimmed(db.index, db.bytes(e), db.keyOffset(e), db.keyLength(e));
       this.stats.jobTrimmed++;
       this.visited++;
     };

@@ -19,10 +19,10 @@ import { Notifications, type Publisher } from './notifications.js';
 import { ReplicaExpiry } from './replica-expiry.js';
 import { WatchedKeys } from './watched-keys.js';
 
-/** Receives key changes for client-side caching. As in Redis, tracking ignores the database number. */
+/** Receives key changes for client-side caching. The database number matters only for a user's database rules. */
 export interface TrackingObserver {
-  changed(bytes: Uint8Array, offset: number, length: number): void;
-  vanished(bytes: Uint8Array, offset: number, length: number): void;
+  changed(database: number, bytes: Uint8Array, offset: number, length: number): void;
+  vanished(database: number, bytes: Uint8Array, offset: number, length: number): void;
   flushed(): void;
 }
 
@@ -94,8 +94,8 @@ export class KeyEvents implements KeyObserver {
     if (event === EVENT.overwritten || event === EVENT.type_changed)
       return this.notify(database, bytes, offset, length, event);
     if (this.tracker !== null && event !== EVENT.new && !NON_MODIFYING_EVENTS.has(event)) {
-      if (event === EVENT.evicted) this.tracker.vanished(bytes, offset, length);
-      else this.tracker.changed(bytes, offset, length);
+      if (event === EVENT.evicted) this.tracker.vanished(database, bytes, offset, length);
+      else this.tracker.changed(database, bytes, offset, length);
     }
     if (length > MAX_TEXT_BYTES) return; // A key this long cannot be watched or blocked on.
     if (!NON_MODIFYING_EVENTS.has(event)) this.watchedKeys.touched(database, bytes, offset, length);
@@ -108,7 +108,7 @@ export class KeyEvents implements KeyObserver {
   }
 
   keyExpired(database: number, bytes: Uint8Array, offset: number, length: number): void {
-    if (this.tracker !== null) this.tracker.vanished(bytes, offset, length);
+    if (this.tracker !== null) this.tracker.vanished(database, bytes, offset, length);
     if (length > MAX_TEXT_BYTES) return;
     this.watchedKeys.touched(database, bytes, offset, length);
     if (!this.awaited.isEmpty) this.awaited.onKeyEvent(database, bytes, offset, length, EVENT.expired);
@@ -120,8 +120,8 @@ export class KeyEvents implements KeyObserver {
   }
 
   /** Invalidates a key that was deleted with its slot (cluster/slot-trimmer.ts). */
-  keyTrimmed(bytes: Uint8Array, offset: number, length: number): void {
-    this.tracker?.vanished(bytes, offset, length);
+  keyTrimmed(database: number, bytes: Uint8Array, offset: number, length: number): void {
+    this.tracker?.vanished(database, bytes, offset, length);
   }
 
   keyMissed(database: number, bytes: Uint8Array, offset: number, length: number): void {

@@ -109,9 +109,9 @@ export class Broadcasts {
   }
 
   /** Records that a key was modified. `by` is the client's ID, or 0 if no client caused the change. */
-  record(bytes: Uint8Array, offset: number, length: number, by: number): void {
+  record(database: number, bytes: Uint8Array, offset: number, length: number, by: number): void {
     if (!this.matchesPrefix(bytes, offset, length)) return;
-    if (!this.changed.record(bytes, offset, length, by)) return this.hooks.invalidateAll();
+    if (!this.changed.record(database, bytes, offset, length, by)) return this.hooks.invalidateAll();
     this.schedule();
   }
 
@@ -181,9 +181,9 @@ export class Broadcasts {
       let visible = readable.isAll ? changes : byUser.get(user);
       if (revocation !== undefined)
         visible = changes.filter(
-          ({ key, at }) => readable.has(key) || (at < revocation.at && revocation.readable.has(key)),
+          (change) => readable.has(change) || (change.at < revocation.at && revocation.readable.has(change)),
         );
-      else if (visible === undefined) byUser.set(user, (visible = changes.filter(({ key }) => readable.has(key))));
+      else if (visible === undefined) byUser.set(user, (visible = changes.filter((change) => readable.has(change))));
       if (client.tracking?.noLoop === true) visible = visible.filter(({ by }) => by !== client.id);
       if (visible.length > 0)
         this.hooks.send(

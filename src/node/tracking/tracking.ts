@@ -155,9 +155,9 @@ export class Tracking implements TrackingApi {
 
   // ── key changes ───────────────────────────────────────────────────────────
 
-  changed(bytes: Uint8Array, offset: number, length: number): void {
+  changed(database: number, bytes: Uint8Array, offset: number, length: number): void {
     const isScript = this.node.scripting.caller !== null; // as in Redis, NOLOOP does not cover a script's writes
-    this.broadcasts.record(bytes, offset, length, isScript ? 0 : (this.currentClient?.id ?? 0));
+    this.broadcasts.record(database, bytes, offset, length, isScript ? 0 : (this.currentClient?.id ?? 0));
     this.readChanged(bytes, offset, length);
   }
 
@@ -165,8 +165,8 @@ export class Tracking implements TrackingApi {
    * Called when a key expires or is evicted. The change is not attributed to any client, so NOLOOP does not suppress
    * the BCAST message.
    */
-  vanished(bytes: Uint8Array, offset: number, length: number): void {
-    this.broadcasts.record(bytes, offset, length, 0);
+  vanished(database: number, bytes: Uint8Array, offset: number, length: number): void {
+    this.broadcasts.record(database, bytes, offset, length, 0);
     this.readChanged(bytes, offset, length);
   }
 

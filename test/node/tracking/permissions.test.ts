@@ -152,3 +152,43 @@ describe.each(['redis-7.0', 'valkey-9', 'redis-8'])('in %s', (profile) => {
     expect([server.node.tracking.count, target.take()]).toEqual([1, '']);
   });
 });
+
+describe("with Valkey's database rules", () => {
+  function setUp(rules: string) {
+    const server = new TestNode('compat valkey-9');
+    const [admin, client] = [server.connect(), server.connect()];
+    expect(admin.cmd(`ACL SETUSER u on nopass +@all ${rules}`)).toBe(OK);
+    pipeline(client, 'HELLO 3 AUTH u x', 'CLIENT TRACKING ON BCAST');
+    return { server, admin, client };
+  }
+
+  test.each([
+    ['~* db=0', ['a0', 'all']],
+    ['~* db=1', ['all', 'b1']],
+    ['~* db=2', ['a2', 'all']],
+    ['~b* db=0 (~a* db=2 +get)', ['a2', 'all']],
+    ['~* db=3', []],
+  ])('a user with %s gets %j', (rules, keys) => {
+    const { admin, client } = setUp(rules);
+    pipeline(admin, 'MSET a0 1 all 1', 'SELECT 1', 'MSET b1 1 all 1', 'SELECT 2', 'MSET a2 1 all 1 all 2');
+    expect(client.take()).toBe(keys.length === 0 ? '' : invalid(...keys));
+  });
+
+  test('the filter applies to expired keys', () => {
+    const { server, admin, client } = setUp('~* db=1');
+    pipeline(admin, 'SET a 1 PX 1', 'SELECT 1', 'SET b 1 PX 1');
+    server.advance(200);
+    expect(client.take()).toBe(invalid('b').repeat(2));
+  });
+
+  test.each([
+    ['alldbs', 'db=0', ALL_INVALID],
+    ['db=0,1', 'db=0', ALL_INVALID],
+    ['db=0', 'db=0,1', ''],
+    ['db=0', 'alldbs', ''],
+  ])('only the loss of a database flushes the cache: %s, then %s', (before, after, expected) => {
+    const { admin, client } = setUp(`~* ${before}`);
+    admin.cmd(`ACL SETUSER u ${after}`);
+    expect(client.take()).toBe(expected);
+  });
+});
