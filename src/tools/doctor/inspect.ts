@@ -17,6 +17,7 @@ import {
 } from '../net/access.js';
 import { clusterPeersOf, discover, replicationPeersOf } from '../net/discovery.js';
 import { Connection, type Credentials } from '../net/connection.js';
+import { NoReply } from '../net/errors.js';
 import { withClusterField } from '../net/server-info.js';
 import { parseView, type View } from '../topology.js';
 import { tlsOf } from '../tls/secure.js';
@@ -60,7 +61,7 @@ async function examine(connection: Connection, key: Credentials): Promise<Server
   const { address } = connection;
   const ask = async (...args: string[]): Promise<Reply> => {
     const reply = await within(REPLY_TIMEOUT_MS, connection.ask(...args));
-    if (reply === null) throw new Error(`no reply to ${args[0]} within ${REPLY_TIMEOUT_MS / 1000} s`);
+    if (reply === null) throw new NoReply(connection.name, REPLY_TIMEOUT_MS);
     return reply;
   };
   const refusal = await logIn(ask, key);
