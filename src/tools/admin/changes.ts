@@ -110,11 +110,12 @@ async function hasFailedOver(operator: Operator, before: Survey): Promise<boolea
 async function isCurrent(survey: Survey, nodes = survey.nodes.filter(isReachable)): Promise<boolean> {
   const waits = await Promise.all(primariesOf(survey).map(awaitRunningMoves));
   await waitForAgreement(nodes);
+  if (waits.includes(true)) return false;
   const stateOf = ({ primaryId, slots, moves }: NodeLine): string => JSON.stringify([primaryId, slots, moves]);
   const changes = survey.nodes
     .filter(isReachable)
     .map(async (node) => stateOf(await ownLineOf(node)) !== stateOf(node.line));
-  return !waits.includes(true) && !(await Promise.all(changes)).includes(true);
+  return !(await Promise.all(changes)).includes(true);
 }
 
 /** Like `isCurrent`, before slots move. The nodes may never agree on the slots of a primary that is down. */
