@@ -54,7 +54,8 @@ export function field(fields: Fields, name: string): string {
 
 /** Returns one field of an INFO text, or '' if it is missing. */
 export function fieldOf(text: string, name: string): string {
-  return field(parseInfo(text), name);
+  const at = `\n${text}`.lastIndexOf(`\n${name}:`);
+  return at < 0 ? '' : (text.slice(at + name.length + 1).split(/\r?\n/, 1)[0] ?? '');
 }
 
 /** Returns a numeric field, or 0 if it is missing. */

@@ -34,7 +34,9 @@ export function plannedPrimaryOf(index: number, primaries: number): number | nul
 }
 
 export function slotsIn(ranges: readonly SlotRange[]): number[] {
-  return ranges.flatMap(({ from, to }) => Array.from({ length: to - from + 1 }, (_, i) => from + i));
+  const slots: number[] = [];
+  for (const { from, to } of ranges) for (let slot = from; slot <= to; slot++) slots.push(slot);
+  return slots;
 }
 
 /** Converts slots in any order to sorted ranges. */
