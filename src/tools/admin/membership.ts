@@ -145,8 +145,15 @@ export async function leaveCluster(survey: Survey, leaving: SurveyedNode, progre
   const others = survey.nodes.filter(isReachable).filter((node) => node !== leaving);
   const { id, member } = leaving;
   if (id === null) return; // the node has never started
-  await requireNoSlots(survey, leaving);
-  if (isReachable(leaving)) await waitForHandoffs(leaving);
+  if (isReachable(leaving)) {
+    // The nodes count as agreed while a Valkey replica still imports a slot that its primary has taken.
+    await waitUntil(leaving, `the nodes to learn that ${member.name} has no slots`, async () => {
+      const views = await Promise.all(others.map(viewOf));
+      const listing = others.filter((_, i) => views[i]?.lines.get(id)?.slots.length);
+      return listing.map((node) => `${node.member.name} still lists some`);
+    });
+    await waitForHandoffs(leaving);
+  } else await requireNoSlots(survey, leaving);
   const orphans = replicasOf(survey, leaving);
   for (const replica of orphans) {
     const primary = leastReplicatedPrimary(survey);
