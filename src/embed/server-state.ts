@@ -317,6 +317,8 @@ function configCommands(current: Settings, wanted: Settings): CommandArgs[] {
   return [...current.config].flatMap(([name, actual]): CommandArgs[] => {
     const value = wanted.config.get(name) ?? actual;
     if (value === actual) return [];
+    // A cluster node gets its primary from the layout.
+    if (name === 'replicaof' && wanted.config.get('cluster-enabled') === 'yes') return [];
     if (name === 'replicaof') return [['REPLICAOF', ...(value || 'NO ONE').split(' ')]];
     return name === 'slaveof' ? [] : [['CONFIG', 'SET', name, toBuffer(value)]];
   });

@@ -11,7 +11,7 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { readFileSync, rmSync } from 'node:fs';
 import { Socket } from 'node:net';
 import { Connection, type Login } from '../../tools/net/connection.js';
-import { type NodeProcess, sendSignal, whenReady } from '../../tools/up/launch.js';
+import { type NodeProcess, sendSignal, StartupError, whenReady } from '../../tools/up/launch.js';
 import { within } from '../../tools/wait.js';
 import { type Reply, ReplyError } from '../../resp/reply-reader.js';
 import { SextetError } from '../error.js';
@@ -40,7 +40,7 @@ export class ProcessInstance implements Instance {
 
   constructor(
     private readonly node: NodeProcess,
-    private readonly login: Login | null,
+    readonly login: Login | null,
   ) {
     node.lend();
     const onExit = (): void => this.onExit();
@@ -86,6 +86,7 @@ export class ProcessInstance implements Instance {
    */
   private giveUp(error: unknown): never {
     this.stop();
+    if (error instanceof StartupError) throw new SextetError('START_FAILED', error.message);
     return fail(error);
   }
 

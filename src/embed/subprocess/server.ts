@@ -1,5 +1,5 @@
 /** A server in a child process. Its files are in a temporary directory that `close` removes. */
-import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { basename, dirname, join } from 'node:path';
 import { ClusterDirectory } from '../../tools/up/cluster-directory.js';
@@ -14,6 +14,8 @@ import { unsupportedError } from './unsupported.js';
 export class ProcessServer extends TestServer<ProcessInstance> {
   protected override readonly clock = { advancedMs: 0 };
   private dir: string | null = null;
+  /** A snapshot has this path in its configuration, so a start after `close` uses it again. */
+  private formerDir: string | null = null;
   private last: ProcessInstance | null = null;
   /** A copy of the log, so that it can still be read after `close` has removed the file. */
   private savedLog = '';
@@ -27,7 +29,8 @@ export class ProcessServer extends TestServer<ProcessInstance> {
 
   /** The server's directory, which is created on first use. */
   private get home(): string {
-    this.dir ??= mkdtempSync(join(tmpdir(), 'sextet-'));
+    if (this.dir === null && this.formerDir !== null) mkdirSync(this.formerDir, { mode: 0o700 });
+    this.dir ??= this.formerDir ??= mkdtempSync(join(tmpdir(), 'sextet-'));
     return this.dir;
   }
 
