@@ -25,6 +25,17 @@ export function apiCall<T>(run: () => Promise<T>): Promise<T> {
   return withCallerStack(() => keepAlive(run()));
 }
 
+/** Runs asynchronous calls one after another. */
+export class CallQueue {
+  private last: Promise<unknown> = Promise.resolve();
+
+  add<T>(call: () => Promise<T>): Promise<T> {
+    const result = this.last.then(call);
+    this.last = result.catch(() => {});
+    return result;
+  }
+}
+
 /** Node's own `listen` waits for `process.nextTick`, so a fake one would make a start hang without a message. */
 export async function checkNextTick(): Promise<void> {
   const isReal = await new Promise((resolve) => {

@@ -8,6 +8,7 @@ import type { Fields } from '../client/info.js';
 import type { SavedNode } from '../gossip/node-table.js';
 import { formatNodesConf, nodeWithoutLine } from '../gossip/nodes-conf.js';
 import { formatRanges, type SlotRange } from '../slots/slot-set.js';
+import type { Transport, TransportEvents } from '../tools/net/client-host.js';
 import type { SlotClaimer } from './event-poller.js';
 import type { TestServer } from './server.js';
 
@@ -19,10 +20,17 @@ export type TestClusterNode = TestServer &
     readonly replicationInfo: Fields;
     /** The IDs of the replicas that this node does not offer to clients yet. */
     readonly unlistedReplicas: readonly string[];
+    /** The slots that this node imports, each with the ID of its source. */
+    readonly imports: readonly { readonly slot: number; readonly peerId: string }[];
+    /** The password that a connection of `dialAsAdmin` needs. */
+    readonly adminPassword: string | null;
+    /** Like `withAdminConnection`, for a caller that encodes its requests and decodes the replies. */
+    dialAsAdmin(events: TransportEvents): Transport;
+    knows(id: string): boolean;
     /** True if this node has an outbound link on the cluster bus to the node with this ID. */
     hasLinkTo(id: string): boolean;
     /**
-     * Returns this node's view of the cluster as a string that is equal on all nodes once they agree. Returns null if
+     * Returns this node's view of the cluster with a line for each node, which starts with its ID. Returns null if
      * the node is not in state `ok`, is disconnected from its primary, or has not yet marked all of `downIds` as FAIL.
      */
     clusterView(downIds: readonly string[]): string | null;

@@ -9,7 +9,8 @@ import { rangeArguments } from '../slots/atomic/dialect.js';
 import { keySlot } from '../slots/key-slot.js';
 import { divideSlots, SLOT_COUNT } from '../slots/slot-set.js';
 import { within } from '../tools/wait.js';
-import { apiCall } from './calls.js';
+import { Administration } from './administration.js';
+import { apiCall, CallQueue, keepAlive } from './calls.js';
 import {
   durabilityProblems,
   isInPlace,
@@ -22,11 +23,9 @@ import { reportOn, viewOf } from './cluster-report.js';
 import { checkCommand, type CommandArgs, executeAll, wireArguments } from './connection.js';
 import { commandsFor } from './data.js';
 import { bufferReply, decodeReply } from './decode-reply.js';
-import { drain, sharesOf } from './drain.js';
 import { SextetError } from './error.js';
 import { INSPECT, summary } from './inspect.js';
 import { EventPoller } from './event-poller.js';
-import { findOpenSlots, moveKeyByKey, moveSlots, startMovingSlots } from './migrate.js';
 import { ADD_NODE_RULES, commonOptionsOf, restOptionsOf, WAIT_RULES } from './options.js';
 import { freePorts, requireUnshared } from './ports.js';
 import { EmbeddedProxy } from './proxy.js';
@@ -57,17 +56,13 @@ const POLL_INTERVAL_MS = 100;
  */
 const STARTUP_POLL_INTERVAL_MS = 550;
 const SETTLE_TIMEOUT_MS = 60_000;
-/**
- * The interval for retrying CLUSTER FAILOVER. A manual failover times out after 5 seconds, which can happen on a busy
- * machine.
- */
-const FAILOVER_RETRY_MS = 6000;
 /** How long to wait, in real time, for the replicas that may be unreachable. */
 const REPLICA_TIMEOUT_MS = 1000;
 
 export abstract class TestCluster<N extends TestClusterNode = TestClusterNode> implements api.Cluster {
   readonly nodes: N[] = [];
   protected abstract readonly clock: AdvancedTime;
+  protected abstract readonly hasVirtualClock: boolean;
   private readonly listeners = new EventEmitter().setMaxListeners(0);
   readonly relays = new Relays(() => this.checkNotClosed());
   readonly snapshots = new Snapshots<ClusterSnapshot<N>>();
@@ -78,6 +73,11 @@ export abstract class TestCluster<N extends TestClusterNode = TestClusterNode> i
   isClosed = false;
   onClose: (() => void) | null = null;
   private hasWarned = false;
+  /** Two nodes that sent MIGRATE to each other would block until its timeout, so changes do not overlap. */
+  private readonly changes = new CallQueue();
+  private loadedAdministration: Administration | null = null;
+  /** The removed nodes by ID. A node that was down during a removal still lists one. */
+  private readonly removed = new Map<string, N>();
 
   constructor(
     private readonly random: () => number,
@@ -153,7 +153,9 @@ export abstract class TestCluster<N extends TestClusterNode = TestClusterNode> i
 
   private newNode(): N {
     const hexDigit = (): string => Math.floor(this.random() * 16).toString(16);
-    return this.createNode(Array.from({ length: NODE_ID_LENGTH }, hexDigit).join(''));
+    const node = this.createNode(Array.from({ length: NODE_ID_LENGTH }, hexDigit).join(''));
+    node.onReturn = () => this.repairAfterReturn(node);
+    return node;
   }
 
   /** The client ports are consecutive from `firstPort`, unless that is 0. All other ports are free ones. */
@@ -172,6 +174,7 @@ export abstract class TestCluster<N extends TestClusterNode = TestClusterNode> i
   private async startLayout(layout: readonly Placement<N>[]): Promise<void> {
     this.checkNotClosed();
     this.nodes.splice(0, this.nodes.length, ...layout.map(({ node }) => node));
+    this.heal();
     for (const node of this.nodes) node.reopen();
     for (const node of this.nodes) node.writeNodesConf(nodesConfOf(node, layout, this.isDurable));
     for (const start of await Promise.allSettled(this.nodes.map((node) => node.start())))
@@ -284,10 +287,32 @@ export abstract class TestCluster<N extends TestClusterNode = TestClusterNode> i
     throw new SextetError('INVALID_ARGUMENT', `${method}() needs a ${role}, but ${node.address} is ${actual}`);
   }
 
+  // ── changes ───────────────────────────────────────────────────────────────
+
+  get administration(): Administration {
+    const elapse = this.hasVirtualClock ? (ms: number) => this.elapse(ms) : null;
+    this.loadedAdministration ??= new Administration({ nodes: this.nodes, nowMs: () => this.nowMs(), elapse });
+    return this.loadedAdministration;
+  }
+
+  private change<T>(work: () => Promise<T>): Promise<T> {
+    return apiCall(() =>
+      this.changes.add(async () => {
+        this.checkNotClosed();
+        await this.refresh();
+        return work();
+      }),
+    );
+  }
+
+  private async refresh(): Promise<void> {
+    if (!this.hasVirtualClock) await this.elapse(0);
+  }
+
   addNode(options: api.AddNodeOptions = {}): Promise<N> {
-    return apiCall(async () => {
+    return this.change(async () => {
       checkOptions('addNode', options, ADD_NODE_RULES);
-      const primary = options.replicaOf && this.nodeInRole(options.replicaOf, 'primary', 'addNode');
+      const primary = options.replicaOf && requireActive(this.nodeInRole(options.replicaOf, 'primary', 'addNode'));
       await this.settle();
       const node = this.newNode();
       await this.assignPorts([node], options.port ?? 0);
@@ -295,58 +320,106 @@ export abstract class TestCluster<N extends TestClusterNode = TestClusterNode> i
         node.writeNodesConf(nodesConfOf(node, [{ node, primaryId: null, slots: [] }]));
         await node.start();
         this.checkNotClosed();
+        this.nodes.push(node);
+        await this.administration.addNode(node, primary);
       } catch (error) {
-        await node.close();
+        // The caller gets no node, so a second call must not find half of one. An elected replica has to stay.
+        await this.refresh();
+        if (node.slots.length === 0) await this.discard(node);
         throw error;
       }
-      const members = this.activeNodes;
-      this.nodes.push(node);
-      for (const member of members) await member.write([['CLUSTER', 'MEET', node.host, node.port, node.busPort]]);
-      await this.settle();
-      if (primary === undefined) return node;
-      await node.write([['CLUSTER', 'REPLICATE', primary.id]]);
       await this.settle();
       return node;
     });
   }
 
   removeNode(given: api.ClusterNode): Promise<void> {
-    return apiCall(async () => {
+    return this.change(async () => {
       const node = this.ownNode(given);
       await this.settle();
-      await this.completeMigrations((_, source, target) => source === node || target === node);
-      const targets = this.activePrimaries.filter((each) => each !== node && each.slots.length > 0);
-      if (targets[0] === undefined)
+      if (!this.activePrimaries.some((each) => each !== node && each.slots.length > 0))
         throw new SextetError('UNSUPPORTED', `Cannot remove ${node.address}: no other primary can take its slots`);
-      if (node.isActive && node.slots.length > 0) await this.drain(node, targets);
-      await this.settle();
-      for (const replica of this.replicasOf(node)) await replica.write([['CLUSTER', 'REPLICATE', targets[0].id]]);
-      this.nodes.splice(this.nodes.indexOf(node), 1);
-      node.kill();
-      await Promise.all(this.activeNodes.map((member) => member.write([['CLUSTER', 'FORGET', node.id]])));
-      await node.close();
+      const knowing = this.activeNodes.filter((each) => each !== node && each.knows(node.id));
+      try {
+        if (knowing.length > 0) await this.administration.removeNode(node);
+      } catch (error) {
+        // Once a node has forgotten it, the cluster cannot settle with it. `forgetRemoved` tells the others.
+        await this.refresh();
+        if (!knowing.some((each) => each.isActive && !each.knows(node.id))) throw error;
+      }
+      await this.discard(node);
       await this.settle();
     });
   }
 
-  /** The target of an open slot may have some of its keys. They would be lost if the slot went to any other node. */
-  private async completeMigrations(isAffected: (slot: number, source: N, target: N) => boolean): Promise<void> {
-    const moves = [...(await findOpenSlots(this.activePrimaries))].flatMap(([slot, id]) => {
-      const shardId = this.nodes.find((node) => node.id === id && node.role === 'replica')?.primaryId ?? id;
-      const [source, target] = [this.ownerOf(slot), this.activePrimaries.find((node) => node.id === shardId)];
-      return source?.isActive && target && source !== target ? { slot, source, target } : [];
-    });
-    const affected = moves.filter(({ slot, source, target }) => isAffected(slot, source, target));
-    for (const { slot, source, target } of affected) await moveKeyByKey([slot], source, target);
-    if (affected.length > 0) await this.settle();
+  private async discard(node: N): Promise<void> {
+    if (this.nodes.includes(node)) this.nodes.splice(this.nodes.indexOf(node), 1);
+    this.removed.set(node.id, node);
+    await node.close();
   }
 
-  private async drain(source: N, targets: readonly N[]): Promise<void> {
-    if (!this.isDurable) return drain(source, targets, () => this.settle());
-    for (const { target, slots } of sharesOf(source, targets)) {
-      await moveSlots(slots, source, target, (ms) => this.elapse(ms));
+  private async repairAfterReturn(node: N): Promise<void> {
+    if (this.removed.size === 0 || !this.nodes.includes(node)) return;
+    await keepAlive(this.refresh().then(() => this.forgetRemoved()));
+  }
+
+  /** A failure is left to the next poll. The node may not know its new primary yet. */
+  private async forgetRemoved(): Promise<void> {
+    // The test may have started a removed node again, and introduced it with its own commands.
+    const isRemoved = (id: string): boolean => this.removed.get(id)?.isRunning === false;
+    const isListed = (id: string): boolean => isRemoved(id) && this.activeNodes.some((node) => node.knows(id));
+    if ([...this.removed.keys()].some(isListed)) await this.administration.forgetRemoved(isRemoved).catch(() => {});
+  }
+
+  /** A node ignores the gossip about a slot that it imports. After a failover of the source, it would never agree. */
+  private async reopenMigrations(): Promise<void> {
+    const isOrphaned = ({ slot, peerId }: N['imports'][number]): boolean =>
+      this.ownerOf(slot)?.isActive === true && !this.activePrimaries.some(({ id }) => id === peerId);
+    const slots = this.activePrimaries.flatMap(({ imports }) => imports.filter(isOrphaned).map(({ slot }) => slot));
+    if (slots.length > 0) await this.administration.reopen(slots).catch(() => {}); // the next poll tries again
+  }
+
+  failover(given: api.ClusterNode): Promise<void> {
+    return this.change(async () => {
+      const replica = requireActive(this.ownNode(given));
+      if (replica.role === 'primary') return replica.write([['CLUSTER', 'FAILOVER']]); // rejects with the node's reason
+      // A manual failover needs the primary. If that is down, an election may promote this replica or another one.
+      const isLinked = replica.replicationInfo.get('master_link_status') === 'up';
+      if (!isLinked || !this.activeNodes.some(({ id }) => id === replica.primaryId)) await this.settle();
+      if (requireActive(replica).role === 'replica') await this.administration.failover(replica);
       await this.settle();
-    }
+    });
+  }
+
+  halfMoveSlot(key: Key, to: api.ClusterNode): Promise<void> {
+    return this.change(async () => {
+      if (this.isDurable)
+        throw new SextetError('UNSUPPORTED', "With durability: 'quorum', a slot moves in one step. Use moveSlot().");
+      const [slot, target] = [slotOf(key), requireActive(this.nodeInRole(to, 'primary', 'halfMoveSlot'))];
+      await this.administration.halfMoveSlot(slot, requireActive(this.primaryOf(key)), target);
+      await this.refresh();
+      if (this.ownerOf(slot) === target)
+        throw new SextetError('INVALID_ARGUMENT', `${target.address} already owns slot ${slot}. Pass another primary.`);
+    });
+  }
+
+  moveSlot(key: Key, to: api.ClusterNode): Promise<void> {
+    return this.change(async () => {
+      const [slot, target] = [slotOf(key), requireActive(this.nodeInRole(to, 'primary', 'moveSlot'))];
+      const source = requireActive(this.primaryOf(key));
+      if (source === target && !(await this.hasOpenSlots())) return;
+      // Slots move only while all of them are served, so a primary that is down must be replaced first.
+      if (this.activeNodes.length < this.nodes.length && this.unservedSlot !== -1) await this.settle();
+      await this.administration.moveSlot(slot, target);
+      await this.settle();
+    });
+  }
+
+  /** The first slot that no active primary claims, or -1. */
+  private get unservedSlot(): number {
+    const served = new Uint8Array(SLOT_COUNT);
+    for (const { from, to } of this.activePrimaries.flatMap(({ slots }) => slots)) served.fill(1, from, to + 1);
+    return served.indexOf(0);
   }
 
   // ── commands and keys ─────────────────────────────────────────────────────
@@ -362,11 +435,9 @@ export abstract class TestCluster<N extends TestClusterNode = TestClusterNode> i
   commandAll(...args: CommandArgs): Promise<api.Reply[]> {
     return apiCall(async () => {
       checkCommand('commandAll', args);
-      const primaries = this.activePrimaries;
-      const served = new Uint8Array(SLOT_COUNT);
-      for (const { from, to } of primaries.flatMap(({ slots }) => slots)) served.fill(1, from, to + 1);
-      if (served.includes(0)) {
-        const problem = `commandAll() cannot reach the primary of slot ${served.indexOf(0)}`;
+      const { activePrimaries: primaries, unservedSlot } = this;
+      if (unservedSlot !== -1) {
+        const problem = `commandAll() cannot reach the primary of slot ${unservedSlot}`;
         throw new SextetError('NOT_RUNNING', `${problem}. Restart or resume it, or call settle() for a failover.`);
       }
       const replies = primaries.map((node) => node.command(...args));
@@ -489,7 +560,11 @@ export abstract class TestCluster<N extends TestClusterNode = TestClusterNode> i
   }
 
   private async untilSettled(intervalMs: number): Promise<void> {
-    if (!(await this.pollUntil(() => this.isAgreed, SETTLE_TIMEOUT_MS, intervalMs)))
+    const isAgreed = async (): Promise<boolean> => {
+      await this.reopenMigrations();
+      return this.isAgreed;
+    };
+    if (!(await this.pollUntil(isAgreed, SETTLE_TIMEOUT_MS, intervalMs)))
       throw await this.timeoutError('The cluster did not settle in time');
     const isListed = async (): Promise<boolean> => this.isAgreed && !(await this.announceReplicas());
     if (await isListed()) return;
@@ -532,6 +607,7 @@ export abstract class TestCluster<N extends TestClusterNode = TestClusterNode> i
     let stepMs = 0;
     do {
       await this.elapse(stepMs);
+      await this.forgetRemoved();
       this.emitEvents();
       if (await condition()) return true;
       stepMs = intervalMs;
@@ -542,7 +618,10 @@ export abstract class TestCluster<N extends TestClusterNode = TestClusterNode> i
   private get isAgreed(): boolean {
     if (this.isDurable && durabilityProblems(this.activeNodes).length > 0) return false;
     const downIds = this.nodes.filter(({ isActive }) => !isActive).map(({ id }) => id);
-    const views = this.activeNodes.map((node) => node.clusterView(downIds));
+    // A node does not learn of one that was down when it joined, until that one returns.
+    const withoutDown = (view: string | null): string | null =>
+      view?.replace(/^(\w+) .*\n?/gm, (line, id) => (downIds.includes(id) ? '' : line)).trimEnd() ?? null;
+    const views = this.activeNodes.map((node) => withoutDown(node.clusterView(downIds)));
     return views.length > 0 && views.every((view) => view !== null && view === views[0]);
   }
 
@@ -575,43 +654,10 @@ export abstract class TestCluster<N extends TestClusterNode = TestClusterNode> i
     });
   }
 
-  failover(given: api.ClusterNode): Promise<void> {
-    return apiCall(async () => {
-      const replica = this.ownNode(given);
-      for (let waited = 0; waited === 0 || replica.role === 'replica'; waited += POLL_INTERVAL_MS) {
-        if (waited > SETTLE_TIMEOUT_MS) throw await this.timeoutError(`${replica.address} was not promoted in time`);
-        if (waited % FAILOVER_RETRY_MS === 0) await replica.write([['CLUSTER', 'FAILOVER']]);
-        await this.elapse(POLL_INTERVAL_MS);
-      }
-      await this.settle();
-    });
-  }
-
-  halfMoveSlot(key: Key, to: api.ClusterNode): Promise<void> {
-    return apiCall(async () => {
-      if (this.isDurable)
-        throw new SextetError('UNSUPPORTED', "With durability: 'quorum', a slot moves in one step. Use moveSlot().");
-      const [slot, target] = [slotOf(key), this.nodeInRole(to, 'primary', 'halfMoveSlot')];
-      await this.completeMigrations((open, _, importer) => open === slot && importer !== target);
-      await startMovingSlots([slot], this.primaryOf(key), target);
-    });
-  }
-
-  moveSlot(key: Key, to: api.ClusterNode): Promise<void> {
-    return apiCall(async () => {
-      const [slot, target] = [slotOf(key), this.nodeInRole(to, 'primary', 'moveSlot')];
-      await this.completeMigrations((open, _, importer) => open === slot && importer !== target);
-      const source = this.primaryOf(key);
-      if (source === target) return;
-      await moveSlots([slot], source, target, (ms) => this.elapse(ms));
-      await this.settle();
-    });
-  }
-
   // ── snapshots ─────────────────────────────────────────────────────────────
 
   snapshot(): Promise<api.Snapshot> {
-    return apiCall(async () => {
+    return this.change(async () => {
       await this.settle();
       if (await this.hasOpenSlots())
         throw new SextetError('UNSUPPORTED', 'Cannot take a snapshot during a migration. Complete it with moveSlot().');
@@ -631,14 +677,18 @@ export abstract class TestCluster<N extends TestClusterNode = TestClusterNode> i
       this.stopPolling();
       this.heal();
       if (this.snapshots.untilAbandonedRunEnds !== null) await this.snapshots.untilAbandonedRunEnds();
-      // An error means that the test has made a node unusable, which a new start repairs too.
-      if (await this.restoreInPlace(saved).catch(() => false)) return;
-      this.checkNotClosed();
-      const members = saved.layout.map(({ node }) => node);
-      await Promise.all(this.nodes.map((node) => node.wipe()));
-      await Promise.all(this.nodes.filter((node) => !members.includes(node)).map((node) => node.close()));
-      await this.startLayout(saved.layout);
-      await this.apply(saved);
+      await this.changes.add(async () => {
+        this.checkNotClosed();
+        // An error means that the test has made a node unusable, which a new start repairs too.
+        if (await this.restoreInPlace(saved).catch(() => false)) return;
+        this.checkNotClosed();
+        const members = saved.layout.map(({ node }) => node);
+        this.removed.clear();
+        await Promise.all([...new Set([...this.nodes, ...members])].map((node) => node.wipe()));
+        await Promise.all(this.nodes.filter((node) => !members.includes(node)).map((node) => node.close()));
+        await this.startLayout(saved.layout);
+        await this.apply(saved);
+      });
     });
   }
 
@@ -672,6 +722,12 @@ export abstract class TestCluster<N extends TestClusterNode = TestClusterNode> i
     const lines = await Promise.all(this.activePrimaries.map(async (node) => (await viewOf(node)).get(node.id)));
     return lines.some((line) => (line?.moves.length ?? 0) > 0);
   }
+}
+
+function requireActive<N extends TestClusterNode>(node: N): N {
+  if (node.isActive) return node;
+  const state = node.isRunning ? 'paused. Call resume()' : 'not running. Call restart()';
+  throw new SextetError('NOT_RUNNING', `The server at ${node.address} is ${state} first.`);
 }
 
 export function slotOf(key: Key): number {

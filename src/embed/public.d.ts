@@ -693,7 +693,8 @@ export interface Cluster {
   /** Lets `explore` order the requests to another service, like `Server.relay()`. */
   relay<T extends string | { host: string; port: number }>(target: T): Promise<T extends string ? string : T>;
   /**
-   * Adds a node and waits for the cluster to settle. A new primary has no slots until `moveSlot()` gives it some.
+   * Adds a node and waits for the cluster to settle. A new primary has the cluster's functions and indexes, and no
+   * slots until `moveSlot()` gives it some.
    *
    * @example
    * const node = await cluster.addNode();
@@ -703,7 +704,7 @@ export interface Cluster {
   addNode(options?: AddNodeOptions): Promise<ClusterNode>;
   /**
    * Removes and closes a node. Its slots are first divided among the other primaries, and its replicas get another
-   * primary. The cluster must be able to settle.
+   * primary. The cluster must be able to settle. The node may be down, unless it may have the only copy of a key.
    */
   removeNode(node: ClusterNode): Promise<void>;
   /** Saves the state of every node like `Server.snapshot()`, with its role and slots. All nodes must be running. */

@@ -108,6 +108,8 @@ export abstract class TestServer<I extends Instance = Instance> implements Serve
   /** Set by `close`, so that work which is still in progress does not start the server again. */
   isClosed = false;
   onClose: (() => void) | null = null;
+  /** Called after a start and at the end of a pause. Never rejects. */
+  onReturn: (() => Promise<void>) | null = null;
   /** Selects the clients that a restore leaves blocked. */
   staysBlocked: ((clientId: number) => boolean) | undefined;
   /** Ends a SEXTET KILL or PAUSE with FOR. Any other change of the server's state cancels it. */
@@ -192,6 +194,7 @@ export abstract class TestServer<I extends Instance = Instance> implements Serve
         await pause(RETRY_DELAY_MS);
       }
     }
+    await this.onReturn?.();
   }
 
   /** The ports that the server will listen on, if the user has chosen them. */
@@ -439,7 +442,9 @@ export abstract class TestServer<I extends Instance = Instance> implements Serve
 
   resume(): void {
     if (this.isRunning) this.cancelRecoveryTimer();
+    const wasPaused = this.instance?.isPaused;
     this.instance?.resume();
+    if (wasPaused) void this.onReturn?.();
   }
 
   // ── snapshots ─────────────────────────────────────────────────────────────

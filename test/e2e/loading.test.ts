@@ -62,6 +62,7 @@ test('the code of optional features is outside the parts that every server loads
     'node/cluster/membership.ts': 'cluster',
     'sentinel/failover/failover.ts': 'sentinel',
     'proxy/proxy.ts': 'proxy',
+    'tools/admin/changes.ts': 'cluster-changes',
     'scripting/sandbox.ts': 'lua',
     'server/tls/authorities.ts': 'tls',
     'server/rest/connection.ts': 'http',

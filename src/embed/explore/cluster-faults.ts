@@ -10,9 +10,9 @@
  */
 import { CRON_MS } from '../../node/connections/resp-server.js';
 import { slotOf } from '../cluster.js';
+import { viewOf } from '../cluster-report.js';
 import type { EmbeddedCluster, EmbeddedNode } from '../in-process/cluster.js';
 import { linkOf } from '../in-process/disturbed-node.js';
-import { moveKeyByKey, moveKeysOnly } from '../migrate.js';
 import type { SeenCommand } from './commands.js';
 import type { Injector, Site } from './run.js';
 import type { Target } from './target.js';
@@ -76,13 +76,14 @@ export function migration({ cluster }: Target): Injector | string {
       const key = site.command.key!;
       change(cluster, site, [linkOf(site.client).hold()], async () => {
         const source = cluster.primaryOf(key);
-        const target = cluster.primaries.find((each) => each !== source)!;
-        site.run.undo = () => moveSlot(cluster, key, source);
+        const target = await targetFor(cluster, key);
+        site.run.undo = () => cluster.moveSlot(key, source);
         if (!cluster.isDurable) {
-          await moveKeysOnly([slotOf(key)], source, target);
+          await cluster.halfMoveSlot(key, target);
+          await cluster.administration.moveKeys(slotOf(key), cluster.primaryOf(key), target);
           site.run.resume(site);
         }
-        await moveSlot(cluster, key, target);
+        await cluster.moveSlot(key, target);
         await cluster.advance(CRON_MS); // redirects the blocked clients, even on a manual clock
       });
       return site.run.postpone(site);
@@ -139,8 +140,10 @@ async function promote(cluster: EmbeddedCluster, replica: EmbeddedNode, primary:
   await cluster.settle();
 }
 
-export async function moveSlot(cluster: EmbeddedCluster, key: Buffer, target: EmbeddedNode): Promise<void> {
-  if (cluster.isDurable) return cluster.moveSlot(key, target);
-  await moveKeyByKey([slotOf(key)], cluster.primaryOf(key), target);
-  await cluster.settle();
+/** A slot that the test has half moved goes to the node that is already importing it. */
+export async function targetFor(cluster: EmbeddedCluster, key: Buffer): Promise<EmbeddedNode> {
+  const source = cluster.primaryOf(key);
+  const open = (await viewOf(source)).get(source.id)?.moves.find(({ slot }) => slot === slotOf(key));
+  const others = cluster.primaries.filter((each) => each !== source);
+  return others.find(({ id }) => id === open?.peerId) ?? others[0]!;
 }

@@ -12,8 +12,7 @@ import { slotOf } from '../cluster.js';
 import type { EmbeddedCluster, EmbeddedNode } from '../in-process/cluster.js';
 import type { DisturbedNode } from '../in-process/disturbed-node.js';
 import type { EmbeddedServer } from '../in-process/server.js';
-import { moveKeyByKey, moveOneKey, startMovingSlots } from '../migrate.js';
-import { failBack, moveSlot, NO_REPLICAS, ONE_PRIMARY, shardOf } from './cluster-faults.js';
+import { failBack, NO_REPLICAS, ONE_PRIMARY, shardOf, targetFor } from './cluster-faults.js';
 import type { Injector, Run, Site } from './run.js';
 import type { Target } from './target.js';
 
@@ -109,23 +108,22 @@ export function openSlot(target: Target): Injector | string {
     inject(site) {
       const { run, node, client, request } = site;
       const key = site.command.key!;
-      const slot = slotOf(key);
       const from = cluster.primaryOf(key);
-      const to = cluster.primaries.find((each) => each !== from)!;
+      let to = from;
       const keys = [request, ...(client.transaction?.queued ?? [])].flatMap((each) => node.keysOf(each));
       // A single key stays, because only the source refuses a script's access to a key that it lacks.
       const hasSeveralKeys = keys.some((each) => !key.equals(each));
       const open = async (): Promise<void> => {
-        await startMovingSlots([slot], from, to);
-        if (hasSeveralKeys) await moveOneKey(key, from, to);
+        to = await targetFor(cluster, key);
+        await cluster.halfMoveSlot(key, to);
+        if (hasSeveralKeys) await cluster.administration.moveKeys(slotOf(key), cluster.primaryOf(key), to, [key]);
         run.resume(site);
       };
       const complete = async (): Promise<void> => {
-        await moveKeyByKey([slot], from, to);
-        await cluster.settle();
+        await cluster.moveSlot(key, to);
         await cluster.advance(CRON_MS); // redirects the blocked clients, even on a manual clock
       };
-      run.undo = () => moveSlot(cluster, key, from);
+      run.undo = () => cluster.moveSlot(key, from);
       return begin(site, perform(target, run, [open, OPEN_SLOT_MS, complete], { stopsNode: false }));
     },
   };

@@ -7,6 +7,7 @@ import type { Timer } from '../../base/host.js';
 import { configFingerprint } from '../../gossip/text/fingerprint.js';
 import type { RealHost } from '../../server/real-host.js';
 import type { SlotRange } from '../../slots/slot-set.js';
+import type { Transport, TransportEvents } from '../../tools/net/client-host.js';
 import { TestCluster } from '../cluster.js';
 import { clusterLines, type TestClusterNode } from '../cluster-node.js';
 import type { CommandArgs } from '../connection.js';
@@ -38,6 +39,7 @@ export class EmbeddedNode extends EmbeddedServer implements TestClusterNode {
   /** The nodes that `cut` has made unreachable from this node, even if they are in the same partition. */
   readonly cutFrom = new Set<ClusterNode>();
   busPort = 0;
+  readonly adminPassword = null;
 
   constructor(
     readonly id: string,
@@ -90,6 +92,18 @@ export class EmbeddedNode extends EmbeddedServer implements TestClusterNode {
     return known.filter(({ role, replOffset }) => role === 'replica' && replOffset === 0).map(({ id }) => id);
   }
 
+  get imports(): TestClusterNode['imports'] {
+    return this.core?.moves.imports().map((move) => ({ slot: move.slot, peerId: move.with })) ?? [];
+  }
+
+  dialAsAdmin(events: TransportEvents): Transport {
+    return this.running.dialAsAdmin(events);
+  }
+
+  knows(id: string): boolean {
+    return Boolean(this.core?.view.table.get(id));
+  }
+
   hasLinkTo(id: string): boolean {
     return (this.core?.view.table.get(id)?.link ?? null) !== null;
   }
@@ -110,6 +124,7 @@ export class EmbeddedNode extends EmbeddedServer implements TestClusterNode {
 
 export class EmbeddedCluster extends TestCluster<EmbeddedNode> {
   readonly clock: VirtualClock;
+  protected override readonly hasVirtualClock = true;
   lastingFault: LastingFault | null = null;
 
   constructor(

@@ -20,6 +20,12 @@ interface PendingRequest {
   reject(error: Error): void;
 }
 
+export interface DirectClientOptions {
+  readonly isAdmin?: boolean;
+  /** Gets the undecoded replies to `send`. */
+  readonly raw?: { onBytes(bytes: Buffer): void; onEnd(): void };
+}
+
 /** The commands that restore a snapshot are the same each time, so they are encoded only once. */
 const ENCODED = new WeakMap<readonly CommandArgs[], Buffer>();
 const MAX_JOINED_LENGTH = 65_536;
@@ -32,6 +38,7 @@ export class DirectClient implements Connection {
   readonly unsentBytes = 0;
   /** Receives messages that are not replies to a command, such as MONITOR output. */
   onMessage: (message: Reply) => void = () => {};
+  private readonly raw: DirectClientOptions['raw'];
   private readonly client: BaseClient | null;
   /**
    * The error message for commands sent after the connection has closed. If the server rejected the connection, this is
@@ -54,8 +61,9 @@ export class DirectClient implements Connection {
   constructor(
     private readonly node: AnyServer,
     private readonly whenActive: (run: () => void) => void,
-    { isAdmin = false } = {},
+    { isAdmin = false, raw }: DirectClientOptions = {},
   ) {
+    this.raw = raw;
     this.local = `127.0.0.1:${node.config.port || node.config.tlsPort}`;
     this.client = isAdmin && node.acceptUndisturbed ? node.acceptUndisturbed(this) : node.accept(this);
     const { users, aclContext } = node.access;
@@ -93,6 +101,11 @@ export class DirectClient implements Connection {
     });
   }
 
+  send(bytes: Buffer): void {
+    const { client, node } = this;
+    if (client !== null) this.whenActive(() => feed(node, client, bytes));
+  }
+
   disconnect(): void {
     const { client, node } = this;
     this.end();
@@ -100,7 +113,9 @@ export class DirectClient implements Connection {
   }
 
   write(bytes: Buffer): void {
-    this.reader.feed(Buffer.from(bytes)); // copy, because the node reuses its buffer
+    const copy = Buffer.from(bytes); // the node reuses its buffer
+    if (this.raw === undefined) this.reader.feed(copy);
+    else this.raw.onBytes(copy);
   }
 
   private onReply(reply: RawReply): void {
@@ -116,6 +131,7 @@ export class DirectClient implements Connection {
   }
 
   end(): void {
+    this.raw?.onEnd();
     this.rejectPending('The connection was closed');
   }
 

@@ -20,6 +20,7 @@ import { type BusHost, openBusPort, openClientPorts } from '../../server/net/ope
 import { nodeBackend } from '../../server/rest/node-backend.js';
 import { openRestPort } from '../../server/rest/rest-port.js';
 import { Tls } from '../../server/tls/tls.js';
+import type { Transport, TransportEvents } from '../../tools/net/client-host.js';
 import { checkNextTick } from '../calls.js';
 import type { Findings } from '../check/findings.js';
 import { Inspector } from '../check/inspector.js';
@@ -32,7 +33,7 @@ import type { Instance } from '../server.js';
 import { ChangeRecord } from './change-record.js';
 import { DisturbedNode } from './disturbed-node.js';
 import type { EmbeddedHost } from './host.js';
-import { DirectClient } from './direct-client.js';
+import { DirectClient, type DirectClientOptions } from './direct-client.js';
 import { MemorySocket } from './memory-socket.js';
 import { timeUserOf } from './time-user.js';
 import type { VirtualClock } from './virtual-clock.js';
@@ -177,7 +178,7 @@ export class InProcessInstance implements Instance {
     return monitor.execute(['MONITOR']);
   }
 
-  private connect(options = { isAdmin: false }): DirectClient {
+  private connect(options: DirectClientOptions = {}): DirectClient {
     return new DirectClient(this.node, (run) => this.host.whenActive(run), options);
   }
 
@@ -198,6 +199,19 @@ export class InProcessInstance implements Instance {
       executeBatch: (commands) => client.executeBatch(commands),
       close,
     };
+  }
+
+  dialAsAdmin({ onUp, onBytes, onDown }: TransportEvents): Transport {
+    // As on a socket, no event arrives during a call of the node or of the caller.
+    const later = (run: () => void): void => void Promise.resolve().then(run);
+    later(() => onUp(null));
+    const raw = { onBytes: (bytes: Buffer) => later(() => onBytes(bytes)), onEnd: () => later(() => onDown(null)) };
+    const client = this.connect({ isAdmin: true, raw });
+    const write = (bytes: Uint8Array, onWritten?: () => void): void => {
+      client.send(Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length));
+      onWritten?.();
+    };
+    return { write, close: () => client.disconnect(), pauseReading() {}, resumeReading() {}, unref() {} };
   }
 
   connectInMemory(): MemorySocket {

@@ -7,10 +7,11 @@ import type { NodeLine } from '../../client/cluster-nodes.js';
 import { fieldOf, type Fields, parseInfo } from '../../client/info.js';
 import { unlistedReplicasIn } from '../../client/listed-replicas.js';
 import { realInterval, realMonotonicMs } from '../../server/real-timers.js';
+import { REAL_HOST, type Transport, type TransportEvents } from '../../tools/net/client-host.js';
 import type { ServerCommand } from '../../tools/up/launch.js';
 import { formatRanges } from '../../tools/plan.js';
 import { parseView, type View } from '../../tools/topology.js';
-import { pause } from '../../tools/wait.js';
+import { pause, within } from '../../tools/wait.js';
 import type { SlotRange } from '../../slots/slot-set.js';
 import { TestCluster } from '../cluster.js';
 import { clusterLines, type TestClusterNode } from '../cluster-node.js';
@@ -21,6 +22,7 @@ import { unsupportedError } from './unsupported.js';
 import { ProcessServer } from './server.js';
 
 const POLL_COMMANDS = [['CLUSTER', 'NODES'], ['CLUSTER', 'INFO'], ['INFO'], ['CLUSTER', 'SLOTS']];
+const PAUSE_CHECK_MS = 100;
 
 class ProcessNode extends ProcessServer implements TestClusterNode {
   protected override readonly isClusterNode = true;
@@ -63,6 +65,28 @@ class ProcessNode extends ProcessServer implements TestClusterNode {
     this.serves = fieldOf(cluster, 'cluster_state') === 'ok';
     this.replicationInfo = parseInfo(info);
     this.isReady = this.serves && this.replicationInfo.get('master_link_status') !== 'down';
+  }
+
+  /** Like `poll`, but does not wait for a node that is paused in the meantime. */
+  async refresh(): Promise<void> {
+    const polled = this.poll().then(() => true);
+    while ((await within(PAUSE_CHECK_MS, polled)) === null && this.isActive);
+  }
+
+  get imports(): TestClusterNode['imports'] {
+    return this.self?.moves.filter(({ way }) => way === 'from') ?? [];
+  }
+
+  get adminPassword(): string | null {
+    return this.instance?.login?.password ?? null;
+  }
+
+  dialAsAdmin(events: TransportEvents): Transport {
+    return REAL_HOST.dial({ host: this.host, port: this.port }, this.running.login?.tls ?? null, events);
+  }
+
+  knows(id: string): boolean {
+    return this.view?.lines.has(id) ?? false;
   }
 
   private get self(): NodeLine | null {
@@ -109,6 +133,7 @@ function summarize({ configEpoch, flags, id, primaryId, slots }: NodeLine): stri
 
 export class ProcessCluster extends TestCluster<ProcessNode> {
   protected override readonly clock = { advancedMs: 0 };
+  protected override readonly hasVirtualClock = false;
 
   constructor(
     private readonly program: ServerCommand,
@@ -135,7 +160,7 @@ export class ProcessCluster extends TestCluster<ProcessNode> {
 
   protected override async elapse(ms: number): Promise<void> {
     await pause(ms);
-    await Promise.all(this.nodes.map((node) => node.poll()));
+    await Promise.all(this.nodes.map((node) => node.refresh()));
   }
 
   protected override pollEvery(ms: number, poll: () => void): Timer {

@@ -152,3 +152,22 @@ test('every node of a new subprocess cluster lists the replica', async () => {
   onTestFinished(() => cluster.close());
   await expectListed(cluster);
 });
+
+test('a subprocess server on a port that is in use fails to start', async () => {
+  const first = await startServer();
+  onTestFinished(() => first.close());
+  await expect(startServer({ isolation, port: first.port })).rejects.toMatchObject({
+    code: 'START_FAILED',
+    message: expect.stringContaining('Address already in use'),
+  });
+});
+
+test('restore() brings a removed subprocess node back', async () => {
+  const cluster = await startCluster({ isolation, primaries: 2, data: { a: 1, b: 2 } });
+  onTestFinished(() => cluster.close());
+  const node = cluster.primaryOf('a');
+  await cluster.snapshot();
+  await cluster.removeNode(node);
+  await cluster.restore();
+  expect([await node.command('GET', 'a'), await cluster.command('GET', 'b')]).toEqual(['1', '2']);
+});

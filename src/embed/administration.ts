@@ -1,0 +1,168 @@
+/**
+ * Runs the operations of tools/admin/changes.ts on an embedded cluster, and rewords their errors for a test. The build
+ * loads this file and the administration code on first use.
+ */
+import { fieldOf, parseInfo, replicasOf } from '../client/info.js';
+import { addNode, moveSlot, type Operator, promote, removeNode } from '../tools/admin/changes.js';
+import { forget, leastReplicatedPrimary } from '../tools/admin/membership.js';
+import { findOpenSlots, reopen } from '../tools/admin/open-slots.js';
+import { ask, findNode, NodeDown, Refusal, requireReachable, send, viewOf } from '../tools/admin/operations.js';
+import { keyMoveOf } from '../tools/admin/reshard.js';
+import { moveBatch, moveKeys } from '../tools/admin/slot-keys.js';
+import { isReachable, type Survey, withSurvey } from '../tools/admin/survey.js';
+import type { Endpoint } from '../tools/net/access.js';
+import type { ClientHost } from '../tools/net/client-host.js';
+import type { Credentials } from '../tools/net/connection.js';
+import { Interrupted } from '../tools/net/errors.js';
+import { arrayOf } from '../tools/net/reply-decoder.js';
+import { UserError } from '../tools/user-error.js';
+import { type AdministeredCluster, withAdminHost } from './admin-host.js';
+import { CallQueue } from './calls.js';
+import type { TestClusterNode } from './cluster-node.js';
+import { SextetError } from './error.js';
+import type { ErrorCode } from './public.js';
+
+/** The parts of a message that name a command or an option of the CLI, or a remedy for a remote server. */
+const CLI_ADVICE = /(, or [^\n"]*|\. Run )"sextet [^"]*"|\. Use --force.*|\nIf .* a second run.*|: start it, or .*/g;
+/** The errors of a primary that has waited for a replica. They do not say for which. */
+const MISSING_ACK = /NOREPLICAS|did not acknowledge/;
+
+export class Administration {
+  /** A repair starts whenever a test waits, and must not act on a survey from the middle of another operation. */
+  private readonly queue = new CallQueue();
+
+  constructor(private readonly cluster: AdministeredCluster) {}
+
+  async addNode(node: TestClusterNode, primary: TestClusterNode | undefined): Promise<void> {
+    const role = { replica: false, replicaOf: primary?.id ?? null };
+    await this.run((operator, host) => addNode(operator, endpointOf(node, host), role), { changed: node });
+  }
+
+  async removeNode(node: TestClusterNode): Promise<void> {
+    const removal = {
+      find: (survey: Survey) => findNode(survey, node.id),
+      keepsOtherMigrations: true,
+      takesSlots: ({ slots }: { readonly slots: readonly number[] }) => slots.length > 0,
+    };
+    await this.run((operator) => removeNode(operator, removal), { changed: node });
+  }
+
+  async failover(replica: TestClusterNode): Promise<void> {
+    await this.run((operator) => promote(operator, replica.id, 'coordinated'), { preferred: replica });
+  }
+
+  moveSlot(slot: number, to: TestClusterNode): Promise<void> {
+    return this.run((operator) => moveSlot(operator, slot, to.id), { preferred: to });
+  }
+
+  halfMoveSlot(slot: number, from: TestClusterNode, to: TestClusterNode): Promise<void> {
+    const operation = async (operator: Operator): Promise<void> => {
+      if (this.pausedNodes.length > 0)
+        await operator.withSurvey(async (survey) => this.requireAcks(survey, [from, to]));
+      await moveSlot(operator, slot, to.id, true);
+    };
+    return this.run(operation, { preferred: to });
+  }
+
+  private get pausedNodes(): TestClusterNode[] {
+    return this.cluster.nodes.filter(({ isRunning, isActive }) => isRunning && !isActive);
+  }
+
+  /** Valkey runs CLUSTER SETSLOT only after each connected replica has acknowledged it. */
+  private requireAcks(survey: Survey, primaries: readonly TestClusterNode[]): void {
+    const infos = primaries.map(({ id }) => findNode(survey, id).info);
+    const replicas = infos.flatMap((info) => (fieldOf(info, 'valkey_version') ? replicasOf(parseInfo(info)) : []));
+    const paused = this.pausedNodes.find((node) => replicas.some(({ port }) => port === node.port));
+    if (paused)
+      throw new NodeDown(`The replica ${paused.address} is paused, and its primary waits for it. Call resume().`);
+  }
+
+  /** Moves the given keys of a half-moved slot, or all of them, and leaves the slot open. */
+  moveKeys(slot: number, from: TestClusterNode, to: TestClusterNode, keys?: readonly Buffer[]): Promise<void> {
+    const work = async (survey: Survey): Promise<void> => {
+      const surveyed = ({ id }: TestClusterNode) => requireReachable(findNode(survey, id));
+      const move = keyMoveOf(survey, { from: surveyed(from), to: surveyed(to), slots: [slot] });
+      await (keys === undefined ? moveKeys(move) : moveBatch(move, 0, keys));
+    };
+    return this.run((operator) => operator.withSurvey(work), { preferred: to });
+  }
+
+  /** Completes removals on the nodes that have missed them. A replica of a removed node gets another primary. */
+  forgetRemoved(isRemoved: (id: string) => boolean): Promise<void> {
+    const work = async (survey: Survey): Promise<void> => {
+      for (const node of survey.nodes.filter(isReachable)) {
+        const { lines } = await viewOf(node);
+        if (isRemoved(lines.get(node.id)?.primaryId ?? '')) {
+          const known = survey.nodes.filter(({ id }) => lines.has(id ?? ''));
+          await send(node, 'CLUSTER', 'REPLICATE', leastReplicatedPrimary({ ...survey, nodes: known }).id);
+        }
+        for (const id of lines.keys()) if (isRemoved(id)) await forget(node, id);
+      }
+    };
+    return this.run((operator) => operator.withSurvey(work), {});
+  }
+
+  /** Marks half-moved slots again on the present primaries of their two shards. */
+  reopen(slots: readonly number[]): Promise<void> {
+    const work = async (survey: Survey): Promise<void> =>
+      reopen((await findOpenSlots(survey, [])).filter(({ slot }) => slots.includes(slot)));
+    return this.run((operator) => operator.withSurvey(work), {});
+  }
+
+  private async run<T>(operation: (operator: Operator, host: ClientHost) => Promise<T>, roles: Roles): Promise<T> {
+    const operatorOn = (host: ClientHost): Operator => ({
+      progress: { step() {}, note() {} },
+      advice: '',
+      withSurvey: async (work) =>
+        withSurvey(endpointOf(entryOf(this.cluster.nodes, roles), host), async (survey) =>
+          work({ ...survey, credentials: await migrateCredentialsOf(survey) }),
+        ),
+    });
+    try {
+      return await this.queue.add(() => withAdminHost(this.cluster, (host) => operation(operatorOn(host), host)));
+    } catch (error) {
+      if (!(error instanceof UserError)) throw error;
+      const message = error.message.replace(CLI_ADVICE, '').trimEnd();
+      const paused = MISSING_ACK.test(message) ? this.pausedNodes.map(({ address }) => `\n${address} is paused.`) : [];
+      throw new SextetError(paused.length > 0 ? 'NOT_RUNNING' : codeOf(error), message + paused.join(''));
+    }
+  }
+}
+
+interface Roles {
+  /** The node that joins or leaves. */
+  readonly changed?: TestClusterNode;
+  /** The node whose password MIGRATE needs. */
+  readonly preferred?: TestClusterNode;
+}
+
+/** A survey finds only the nodes that its entry knows, and a node does not know those that were down when it joined. */
+function entryOf(nodes: readonly TestClusterNode[], { changed, preferred }: Roles): TestClusterNode {
+  const rank = (node: TestClusterNode): number =>
+    2 * nodes.filter(({ id }) => node.knows(id)).length + Number(node === preferred);
+  const [entry] = nodes.filter((node) => node.isActive && node !== changed).sort((a, b) => rank(b) - rank(a));
+  if (entry === undefined) throw new SextetError('NOT_RUNNING', 'Every node of the cluster is stopped or paused');
+  return entry;
+}
+
+function endpointOf({ host, port, adminPassword }: TestClusterNode, clientHost: ClientHost): Endpoint {
+  return { address: { host, port }, key: { user: null, password: adminPassword, tls: null }, host: clientHost };
+}
+
+/** MIGRATE logs in to a node as its replicas do, or else with its password. */
+async function migrateCredentialsOf({ nodes }: Survey): Promise<Credentials> {
+  const entry = requireReachable(nodes[0]!);
+  const read = async (name: string): Promise<string> =>
+    String(arrayOf(await ask(entry, 'CONFIG', 'GET', name))[1] ?? '');
+  const [user, replicaPassword, password] = await Promise.all(['masteruser', 'masterauth', 'requirepass'].map(read));
+  if (user && replicaPassword) return { user, password: replicaPassword, tls: null };
+  return { user: null, password: password || replicaPassword || null, tls: null };
+}
+
+function codeOf(error: UserError): ErrorCode {
+  if (error instanceof NodeDown) return 'NOT_RUNNING';
+  if (error instanceof Interrupted) return 'CONNECTION_CLOSED';
+  if (error instanceof Refusal) return 'UNSUPPORTED';
+  if (/^Timed out|^\S+ is still a replica/.test(error.message)) return 'TIMEOUT';
+  return /^\S+ refused /.test(error.message) ? 'REPLY_ERROR' : 'UNSUPPORTED';
+}
