@@ -52,7 +52,7 @@ export const AREAS = {
   ),
   api: area(
     'the API for tests and the pytest plugin',
-    'pytest-plugin python-lint runners patched examples',
+    'api-calls pytest-plugin python-lint runners patched examples',
     'embed/ cli/exec',
   ),
   races: area('`explore()` and `sextet race`', 'explore relay verdicts', 'finding-bugs'),

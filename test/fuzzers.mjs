@@ -1,5 +1,5 @@
 /**
- * The differential fuzzers of `npm run hunt`. Each row is one batch of a few seconds, as the arguments of `node`, with
+ * The fuzzers of `npm run hunt`. Each row is one batch of a few seconds, as the arguments of `node`, with
  * SEED in the place of its first seed. A batch uses fewer than `SEEDS_PER_BATCH` seeds.
  */
 export const SEEDS_PER_BATCH = 10_000;
@@ -29,4 +29,6 @@ export const FUZZERS = {
   'diff-search': js('search/differential', '--rounds 60'),
   'diff-search-language': js('modules/search-language', '--commands 1000'),
   'diff-search-cluster': js('search/cluster', '--rounds 3 --reshard 100'),
+  'api-calls': js('api/random-calls', '--runs 12'),
+  'api-calls-process': js('api/random-calls', '--runs 1 --steps 8 --isolation process'),
 };
