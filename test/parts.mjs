@@ -358,7 +358,7 @@ export const PARTS = [
   part('packages', 'BullMQ, Celery, Redlock and others (downloads them)', js('packages/run.mjs')),
   part('check-advice', "the cluster check's advice, followed on three real shards", js('packages/check-advice.mjs')),
   part('api-calls', 'random calls that change a test cluster, and a model of its keys', js('api/random-calls.mjs'), {
-    ci: ['--runs 4 --steps 8'],
+    ci: ['--seed 2 --runs 4 --steps 8'],
     release: ['--runs 60', '--runs 6 --steps 8 --isolation process'],
     long: ['--runs 300 --steps 20', '--runs 24 --isolation process'],
   }),

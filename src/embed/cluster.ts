@@ -2,6 +2,7 @@
 import type { InspectOptions } from 'node:util';
 import { EventEmitter } from 'node:events';
 import type { Timer } from '../base/host.js';
+import { inSyncNodesOf } from '../client/durability.js';
 import { announcementsFor } from '../client/listed-replicas.js';
 import { parseRedirect } from '../client/redirect.js';
 import type { Reply as RawReply } from '../resp/reply-reader.js';
@@ -371,6 +372,15 @@ export abstract class TestCluster<N extends TestClusterNode = TestClusterNode> i
     if ([...this.removed.keys()].some(isListed)) await this.administration.forgetRemoved(isRemoved).catch(() => {});
   }
 
+  /** A durable primary whose successor was removed in its absence has no slots, and would wait for it forever. */
+  private async takeOverRemovedShards(): Promise<void> {
+    for (const node of this.activePrimaries.filter(({ slots }) => slots.length === 0)) {
+      const inSync = inSyncNodesOf(node.replicationInfo);
+      if (inSync.length > 0 && inSync.every((id) => this.removed.has(id)))
+        await node.withAdminConnection((runner) => runner.execute(['CLUSTER', 'FAILOVER', 'TAKEOVER'])).catch(() => {});
+    }
+  }
+
   /** A node ignores the gossip about a slot that it imports. After a failover of the source, it would never agree. */
   private async reopenMigrations(): Promise<void> {
     const isOrphaned = ({ slot, peerId }: N['imports'][number]): boolean =>
@@ -561,16 +571,15 @@ export abstract class TestCluster<N extends TestClusterNode = TestClusterNode> i
 
   private async untilSettled(intervalMs: number): Promise<void> {
     const isAgreed = async (): Promise<boolean> => {
-      await this.reopenMigrations();
+      await (this.isDurable ? this.takeOverRemovedShards() : this.reopenMigrations());
       return this.isAgreed;
     };
     if (!(await this.pollUntil(isAgreed, SETTLE_TIMEOUT_MS, intervalMs)))
       throw await this.timeoutError('The cluster did not settle in time');
     const isListed = async (): Promise<boolean> => this.isAgreed && !(await this.announceReplicas());
-    if (await isListed()) return;
     // An announcement displaces the replica's link, and CLUSTER FAILOVER is refused until the next tick restores it.
     const isDone = async (): Promise<boolean> => (await isListed()) && this.isLinked;
-    if (await this.pollUntil(isDone, SETTLE_TIMEOUT_MS, POLL_INTERVAL_MS)) return;
+    if ((await isDone()) || (await this.pollUntil(isDone, SETTLE_TIMEOUT_MS, POLL_INTERVAL_MS))) return;
     throw await this.timeoutError('The nodes did not list all replicas in CLUSTER SLOTS in time');
   }
 

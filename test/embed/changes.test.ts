@@ -55,6 +55,17 @@ test('the repair of a returning replica keeps the primary that the test gives it
   expect(cluster.replicasOf(chosen)).toContain(replica);
 });
 
+test('a durable primary that misses the removal of its successor returns as an empty primary', async () => {
+  const cluster = await start({ replicas: 1, compat: 'valkey-9', durability: 'quorum', data: { k: 'v' } });
+  const primary = cluster.primaryOf('k');
+  const [successor] = cluster.replicasOf(primary);
+  primary.kill();
+  await cluster.removeNode(successor);
+  await primary.restart();
+  await cluster.settle();
+  expect([await primary.command('DBSIZE'), await cluster.command('GET', 'k')]).toEqual([0, 'v']);
+});
+
 test('a call that needs a paused node names it and changes nothing', async () => {
   const cluster = await start({ primaries: 2, replicas: 1, compat: 'valkey-9' });
   const source = cluster.primaryOf('k');
