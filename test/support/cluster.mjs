@@ -105,7 +105,8 @@ export class ClusterNode {
 
   meet({ port, announcedPort, config }) {
     const busPort = config['cluster-announce-bus-port'] ?? config['cluster-port'] ?? port + BUS_PORT_OFFSET;
-    return this.call('CLUSTER', 'MEET', '127.0.0.1', announcedPort, busPort);
+    const isDefault = busPort === announcedPort + BUS_PORT_OFFSET;
+    return this.call('CLUSTER', 'MEET', '127.0.0.1', announcedPort, ...(isDefault ? [] : [busPort]));
   }
 
   /** Waits until this replica has applied everything that its primary had written. */
@@ -157,8 +158,11 @@ export async function formCluster(members, { owners = members.length } = {}) {
     node.id = await node.call('CLUSTER', 'MYID');
     await node.call('CLUSTER', 'SET-CONFIG-EPOCH', i + 1);
   }
-  for (const [i, [primary]] of shards.slice(0, owners).entries())
-    await primary.call('CLUSTER', 'ADDSLOTSRANGE', bound(i), bound(i + 1) - 1);
+  for (const [i, [primary]] of shards.slice(0, owners).entries()) {
+    // ADDSLOTSRANGE would exclude servers before Redis 7.0.
+    const slots = Array.from({ length: bound(i + 1) - bound(i) }, (_, offset) => bound(i) + offset);
+    await primary.call('CLUSTER', 'ADDSLOTS', ...slots);
+  }
   await Promise.all(nodes.map((node) => meetAll(node, nodes)));
   await untilAgreed(nodes);
   const replicate = async (replica, primary) => {

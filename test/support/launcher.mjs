@@ -32,12 +32,17 @@ export { PROJECT, SEXTET_SERVER, serverCommand } from './programs.mjs';
  * @property {readonly string[]} [command] Replaces the program and config file. `{conf}` and `{port}` are replaced.
  * @property {import('./client.mjs').ClientOptions} [client] How to connect, if not by plain TCP to `port`.
  * @property {boolean} [waitForLoad] Whether to wait while the server replies -LOADING. Default: true
+ * @property {number} [startTimeoutMs] Default: two minutes
+ * @property {boolean} [mayFork] Whether the program may be a script that starts the server as another process. It then
+ *   gets its own process group, which `stop` ends.
  */
 
 const DEFAULT_CONFIG = { bind: '127.0.0.1', save: '""', appendonly: 'no', loglevel: 'warning' };
 const START_TIMEOUT_MS = 120_000;
 const STOP_TIMEOUT_MS = 5_000;
 const MAX_LOG_LENGTH = 1 << 20;
+/** Kills the process group when descriptor 3 closes, which also happens if this process is killed. */
+const GROUP_GUARD = `(trap '' TERM; read -r _ <&3; kill -KILL 0) >/dev/null 2>&1 & exec "$@" 3<&-`;
 
 /** @type {Set<Server>} */
 const running = new Set();
@@ -53,6 +58,7 @@ export class Server {
   startedMs = 0;
   /** @type {string | null} */
   exitReason = null;
+  isStopped = false;
   #log = '';
   #options;
   #exited;
@@ -70,10 +76,17 @@ export class Server {
     /** The port for replicas and MIGRATE: the TLS port if there is one. */
     this.peerPort = peerPort;
     this.dir = dir;
-    this.process = spawn(program, args, { stdio: ['ignore', 'pipe', 'pipe'], env: { ...process.env, ...options.env } });
+    const env = { ...process.env, ...options.env };
+    this.process = options.mayFork
+      ? spawn('/bin/sh', ['-c', GROUP_GUARD, 'sh', program, ...args], {
+          stdio: ['ignore', 'pipe', 'pipe', 'pipe'],
+          env,
+          detached: true,
+        })
+      : spawn(program, args, { stdio: ['ignore', 'pipe', 'pipe'], env });
     this.pid = /** @type {number} */ (this.process.pid);
     for (const stream of [this.process.stdout, this.process.stderr]) {
-      stream.setEncoding('utf8').on('data', (text) => {
+      stream?.setEncoding('utf8').on('data', (text) => {
         this.#log = (this.#log + text).slice(-MAX_LOG_LENGTH);
       });
     }
@@ -106,13 +119,36 @@ export class Server {
    * @param {NodeJS.Signals} [signal]
    */
   async stop(signal = 'SIGTERM') {
-    if (!this.hasExited()) this.process.kill(signal);
-    const timer = setTimeout(() => this.process.kill('SIGKILL'), STOP_TIMEOUT_MS);
+    this.isStopped = true;
+    this.#kill(signal);
+    const timer = setTimeout(() => this.#kill('SIGKILL'), STOP_TIMEOUT_MS);
     await this.#exited;
     clearTimeout(timer);
+    if (this.#options.mayFork && running.has(this)) await this.#stopDescendants();
     running.delete(this);
     // A forked child can still create a file. Unlike `rmSync`, `rm` lists the directory again when it retries.
     if (this.#options.dir === undefined) await rm(this.dir, { recursive: true, force: true, maxRetries: 10 });
+  }
+
+  /** @param {NodeJS.Signals} signal */
+  #kill(signal) {
+    try {
+      if (this.#options.mayFork && running.has(this)) process.kill(-this.pid, signal);
+      else if (!this.hasExited()) this.process.kill(signal);
+    } catch {
+      // The group has already ended.
+    }
+  }
+
+  /** A daemon or a container has left the process group, so only a command reaches it. */
+  async #stopDescendants() {
+    this.#kill('SIGKILL');
+    for (const stream of this.process.stdio) stream?.destroy();
+    const client = new Client({ port: this.port, timeoutMs: STOP_TIMEOUT_MS });
+    const password = this.#options.config?.requirepass;
+    if (password !== undefined) client.send('AUTH', password);
+    client.send('SHUTDOWN', 'NOSAVE');
+    await client.readToEnd();
   }
 }
 
@@ -136,13 +172,21 @@ export async function startServer(options = {}) {
   const spawnedAt = performance.now();
   const server = new Server(command, options, { port, peerPort: Number(config['tls-port'] ?? port), dir });
   running.add(server);
+  const { startTimeoutMs = START_TIMEOUT_MS } = options;
+  let timer;
+  // A probe can itself wait for a reply, so the deadline does not depend on the polling.
+  const deadline = new Promise((_, reject) => {
+    const message = `no reply to PING on port ${port} within ${startTimeoutMs / 1000} s`;
+    timer = setTimeout(() => reject(new Error(message)), startTimeoutMs);
+  });
   try {
-    const polling = { timeoutMs: START_TIMEOUT_MS, intervalMs: 5, describe: () => 'no reply to PING' };
-    await until(() => isReady(server, options.waitForLoad ?? true), polling);
+    await Promise.race([until(() => isReady(server, options), { timeoutMs: Infinity, intervalMs: 5 }), deadline]);
   } catch (error) {
     const log = server.log() + logFileTail(dir, config.logfile);
     await server.stop('SIGKILL');
     throw new Error(`Cannot start ${command.join(' ')}: ${/** @type {Error} */ (error).message}\n${log}`);
+  } finally {
+    clearTimeout(timer);
   }
   server.startedMs = performance.now() - spawnedAt;
   return server;
@@ -166,6 +210,11 @@ export async function withServer(options, run) {
 /** Stops every server that this process has started. */
 export async function stopAll() {
   await Promise.all([...running].map((server) => server.stop()));
+}
+
+/** Like `stopAll`, but does not wait for a server that hangs. */
+export async function killAll() {
+  await Promise.all([...running].map((server) => server.stop('SIGKILL')));
 }
 
 /**
@@ -193,10 +242,11 @@ function lastLines(text) {
 
 /**
  * @param {Server} server
- * @param {boolean} waitForLoad
+ * @param {ServerOptions} options
  */
-async function isReady(server, waitForLoad) {
-  if (server.exitReason !== null) throw new Error(server.exitReason);
+async function isReady(server, { waitForLoad = true, mayFork = false }) {
+  const isInBackground = mayFork && server.exitReason === 'exit 0' && !server.isStopped;
+  if (server.exitReason !== null && !isInBackground) throw new Error(server.exitReason);
   const client = await server.connect().catch(() => null);
   if (client === null) return false;
   const reply = await client.callRaw('PING').catch(() => null);
