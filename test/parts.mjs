@@ -269,9 +269,10 @@ export const PARTS = [
     release: ['', '--client valkey-9', '--client redis-8'],
     long: ['--server real', '--server real --client valkey-9', '--server real --client redis-8'],
   }),
-  part('cli-conformance-faults', 'a broken reply fails each of its areas; --url', js('redis-cli/self-check.mjs'), {
+  part('cli-conformance-faults', 'it fails wrong servers, ends, and cleans up', js('redis-cli/self-check.mjs'), {
+    ci: ['--only quick'],
     release: ['--only url,programs'],
-    long: ['--only faults'],
+    long: ['--only faults,endings'],
   }),
   part('cluster-cli', '`sextet cli --cluster` against redis-cli (Linux)', ts('cluster-cli/run.mjs'), {
     release: ['--cases 2'],

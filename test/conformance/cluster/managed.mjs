@@ -8,6 +8,7 @@ import { cli, clusterNodes, clusterSlots, commandLine, redisCli, runCli, typeInt
 const AGREE_LIMIT_MS = 20_000;
 /** The number of keys of each type. */
 const KEYS_OF_TYPE = 60;
+const TTL_SECONDS = 100_000;
 
 /** The node's address for redis-cli --cluster. With TLS it uses the announced port, which MIGRATE connects to. */
 export function addressOf({ port, server }) {
@@ -28,7 +29,8 @@ export function manageInteractively(words, dialogue) {
   const { program, signal, history, manageLimitMs } = redisCli;
   const args = [...clientOptions, '--cluster', ...words];
   const answers = dialogue.map(([, answer]) => answer).join(', ');
-  history?.push(commandLine(program, args) + (answers && `  # answers: ${answers}`));
+  const entry = { command: commandLine(program, args) + (answers && `  # answers: ${answers}`), text: '', code: null };
+  history?.push(entry);
   return new Promise((resolve, reject) => {
     const child = spawn(program, args, { timeout: manageLimitMs, killSignal: 'SIGKILL', signal });
     child.once('error', reject);
@@ -37,6 +39,7 @@ export function manageInteractively(words, dialogue) {
     let seen = 0;
     const hear = (bytes) => {
       all += bytes;
+      entry.text = all;
       const [question, answer] = waiting[0] ?? [];
       if (question === undefined || !all.slice(seen).includes(question)) return;
       seen = all.length;
@@ -46,7 +49,14 @@ export function manageInteractively(words, dialogue) {
     child.stdin.on('error', () => {}); // the process may exit before it reads all input
     child.stdout.on('data', hear);
     child.stderr.on('data', hear);
-    child.once('close', (code, signal) => resolve({ code: code ?? signal, all, unasked: waiting.length }));
+    child.once('exit', () => {
+      // If the client is a script, its child would keep the pipes open.
+      if (child.killed) for (const stream of child.stdio) stream.destroy();
+    });
+    child.once('close', (code, signal) => {
+      entry.code = code ?? signal;
+      resolve({ code: entry.code, all, unasked: waiting.length });
+    });
   });
 }
 
@@ -99,38 +109,49 @@ export class DataSet {
     this.prefix = prefix;
   }
 
+  /** The commands have their oldest form, with one element each. */
   writes() {
-    const lines = [];
-    for (let i = 0; i < KEYS_OF_TYPE; i++) {
-      const key = (type) => `${type}:${this.prefix}:${i}`;
-      lines.push(`set ${key('s')} value-${i}`, `rpush ${key('l')} a b c ${i}`, `hset ${key('h')} f 1 g ${i}`);
-      lines.push(`sadd ${key('u')} x y ${i}`, `zadd ${key('z')} 1 a 2.5 b ${i} c`, `expire ${key('s')} 100000`);
-    }
-    return lines;
+    return this.#each((key, i) => [
+      `set ${key('s')} value-${i}`,
+      `expire ${key('s')} ${TTL_SECONDS}`,
+      ...['a', i].map((item) => `rpush ${key('l')} ${item}`),
+      ...['f 1', `g ${i}`].map((pair) => `hset ${key('h')} ${pair}`),
+      ...['x', i].map((member) => `sadd ${key('u')} ${member}`),
+      ...['-2.5 a', `${i} b`].map((pair) => `zadd ${key('z')} ${pair}`),
+    ]);
   }
 
   reads() {
-    const lines = [];
-    for (let i = 0; i < KEYS_OF_TYPE; i++) {
-      const key = (type) => `${type}:${this.prefix}:${i}`;
-      lines.push(`get ${key('s')}`, `lrange ${key('l')} 0 -1`, `hget ${key('h')} g`, `smismember ${key('u')} x ${i}`);
-      lines.push(`zrange ${key('z')} 0 -1 withscores`);
-    }
-    return lines;
+    return this.#each((key, i) => [
+      `get ${key('s')}`,
+      `lrange ${key('l')} 0 -1`,
+      `hget ${key('h')} g`,
+      `sismember ${key('u')} ${i}`,
+      `zrange ${key('z')} 0 -1 withscores`,
+    ]);
+  }
+
+  #each(make) {
+    return Array.from({ length: KEYS_OF_TYPE }, (_, i) => make((type) => `${type}:${this.prefix}:${i}`, i)).flat();
   }
 
   async fill(port) {
     const answers = await repliesOf(port, this.writes());
     const refused = answers.filter((line) => /^\(error\)|^[A-Z]{3,} /.test(line));
     expect(refused.length === 0, `expected no errors, found:\n${refused.slice(0, 5).join('\n')}`);
-    this.content = await repliesOf(port, this.reads());
-    expectSame(this.content.filter((line) => line.startsWith('value-')).length, KEYS_OF_TYPE, 'strings read back');
+    await this.expectWhole(port);
   }
 
-  /** Asserts that the data set reads back unchanged through each of these nodes. */
+  /** Asserts that the data set reads back unchanged through each of these nodes, with its TTLs. */
   async expectWhole(...ports) {
-    for (const port of ports)
-      expectSame(await repliesOf(port, this.reads()), this.content, `the data read through ${port}`);
+    const content = this.#each((_, i) => [`value-${i}`, 'a', i, i, 1, 'a', -2.5, 'b', i].map(String));
+    const ttlReads = this.#each((key) => [`ttl ${key('s')}`, `ttl ${key('l')}`]);
+    const expected = [...content, ...this.#each(() => [String(TTL_SECONDS), '-1'])];
+    const rounded = (line) => (line > TTL_SECONDS * 0.9 && line < TTL_SECONDS ? String(TTL_SECONDS) : line);
+    for (const port of ports) {
+      const found = await repliesOf(port, [...this.reads(), ...ttlReads]);
+      expectSame(found.map(rounded), expected, `the data read through ${port}`);
+    }
   }
 
   get size() {

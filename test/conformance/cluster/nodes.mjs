@@ -10,8 +10,8 @@ import { until } from '../../support/until.mjs';
 import { operatorOptions } from '../users.mjs';
 
 /**
- * The client of all these helpers. A runner may choose another `program`, end it with a `signal`, and collect its
- * command lines in a `history` array.
+ * The client of all these helpers. A runner may choose another `program`, end it with a `signal`, and collect the
+ * `command`, output `text` and exit `code` of each run in a `history` array.
  */
 export const redisCli = { program: 'redis-cli', profile: 'redis-7.0', limitMs: 60_000, manageLimitMs: 300_000 };
 
@@ -67,7 +67,8 @@ export function run(program, args, { input = '', limitMs = redisCli.limitMs, cwd
   return new Promise((resolve) => {
     const options = { timeout: limitMs, killSignal: 'SIGKILL', maxBuffer: 64 << 20, cwd, env, signal };
     const child = execFile(program, args, options, (failure, stdout, stderr) => {
-      const code = failure === null ? 0 : failure.killed ? `still running after ${limitMs / 1000} s` : failure.code;
+      const ending = failure?.killed ? `still running after ${limitMs / 1000} s` : (failure?.code ?? failure?.signal);
+      const code = failure === null ? 0 : ending;
       const [out, err] = [stripColours(stdout), stripColours(stderr)];
       resolve({ code, out, err, all: out + err });
     });
@@ -80,8 +81,9 @@ export function run(program, args, { input = '', limitMs = redisCli.limitMs, cwd
 export async function runCli(args, options) {
   const { program, signal, history } = redisCli;
   signal?.throwIfAborted();
-  history?.push(commandLine(program, args, options));
-  return run(program, args, { ...options, signal });
+  const result = await run(program, args, { ...options, signal });
+  history?.push({ command: commandLine(program, args, options), text: result.all, code: result.code });
+  return result;
 }
 
 /** Removes the ANSI colour codes of redis-cli. */
@@ -115,7 +117,7 @@ export async function clusterNodes(port, ask = cli) {
 
 /** Returns CLUSTER SLOTS in a normalized order, so that the views of different nodes can be compared. */
 export async function clusterSlots(port) {
-  const text = await cli(port, '--json', 'cluster', 'slots');
+  const text = await cli(port, '-2', '--json', 'cluster', 'slots');
   expectMatch(text, /^\[.*\]$/s, 'CLUSTER SLOTS');
   return JSON.parse(text)
     .map(([from, to, primary, ...replicas]) => {

@@ -10,16 +10,19 @@
  * `--only mixed,python` selects suites. `--server real` runs the checks against Redis, to validate the checks
  * themselves. Needs redis-server, redis-cli and python3-redis; a missing program is a failure, not a skip.
  */
-import { checkImport } from '../redis-cli/areas/fix.mjs';
+import { IMPORT } from '../redis-cli/areas/fix.mjs';
 import { runSuites } from '../suites.mjs';
 import { checkManualSetup } from './by-hand.mjs';
 import { needPython, throughPython } from './keys.mjs';
 import { checkMixed } from './mixed.mjs';
-import { withCluster } from './nodes.mjs';
+import { withCluster, withNodes } from './nodes.mjs';
 
 function checkImportFromRedis(checks, kind) {
   checks.heading(`redis-cli --cluster import from redis-server into ${kind} nodes`);
-  return checkImport(checks, { kind }, { kind: 'real' });
+  return withNodes(IMPORT.nodeCount, { kind }, async (nodes) => {
+    await IMPORT.setUp(nodes);
+    await IMPORT.suite(checks, nodes, { server: { kind: 'real' } });
+  });
 }
 
 function checkPython(checks, kind) {

@@ -3,9 +3,7 @@ import { spawnSync } from 'node:child_process';
 import { accessSync, constants, readFileSync, realpathSync, statSync } from 'node:fs';
 import { basename, delimiter, dirname, join, resolve } from 'node:path';
 import { REFERENCE_OF, SEXTET_SERVER, serverCommand } from '../../support/programs.mjs';
-
-/** The run cannot begin. The message tells the user what to do. */
-export class Refusal extends Error {}
+import { Refusal } from './problems.mjs';
 
 const HOW_TO_INSTALL = `Install one, or name it with --client PROGRAM:
   Debian, Ubuntu   sudo apt install redis-tools
@@ -46,8 +44,10 @@ function onPath(...names) {
 }
 
 /** npm runs scripts in the project's root, and keeps the user's directory in INIT_CWD. */
+export const userPath = (path) => resolve(process.env.INIT_CWD ?? '.', path);
+
 function locate(program, option) {
-  const path = basename(program) === program ? onPath(program)[0] : resolve(process.env.INIT_CWD ?? '.', program);
+  const path = basename(program) === program ? onPath(program)[0] : userPath(program);
   if (path === undefined || !isProgram(path)) throw new Refusal(`${option}: ${program} is not an executable program.`);
   return path;
 }

@@ -3,14 +3,18 @@ import { spawn } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { isDeepStrictEqual, stripVTControlCharacters } from 'node:util';
+import { ReplyError } from '../../support/resp.mjs';
 import { until } from '../../support/until.mjs';
 import { commandLine, redisCli, withTempDir } from '../cluster/nodes.mjs';
-import { Mismatch } from './report.mjs';
-import { connect } from './servers.mjs';
+import { CRASH, Diagnosis, Mismatch, NotRun, settingUp } from './problems.mjs';
+import { outputOf } from './report.mjs';
+import { connect, LIMIT_MS } from './servers.mjs';
 
-/** Only ends a client that hangs. */
-const LIMIT_MS = 20_000;
+/** With only these options, the client reads its commands from standard input. */
+const SESSION_OPTION = /^(-[23]|--csv|--no-raw|--show-pushes|yes)$/;
 const MAX_OUTPUT_BYTES = 16 << 20;
+/** Some clients print this notice when they begin to listen. */
+const NOTICE = /^Reading messages.*\n?/gm;
 
 /**
  * `options.needs` is an option that the client must have. `options.skip` gives the reason why a client cannot run the
@@ -33,26 +37,27 @@ class Run {
 
   constructor(program, args, { input, env, cwd, shownEnv }) {
     this.command = commandLine(program, args, { input, env: shownEnv });
-    const child = spawn(program, args, { cwd, env: { ...process.env, ...env } });
+    const child = spawn(program, args, { cwd, env: { ...process.env, ...env }, detached: true });
     this.#child = child;
     const giveUp = (reason) => {
       this.code ??= reason;
-      child.kill('SIGKILL');
+      this.stop();
     };
-    const timer = setTimeout(giveUp, LIMIT_MS, `none: still running after ${LIMIT_MS / 1000} s`);
+    const timer = setTimeout(giveUp, LIMIT_MS, `still running after ${LIMIT_MS / 1000} s`);
     let size = 0;
     for (const name of ['stdout', 'stderr']) {
       child[name].on('data', (chunk) => {
         size += chunk.length;
-        if (size > MAX_OUTPUT_BYTES) giveUp('none: endless output');
+        if (size > MAX_OUTPUT_BYTES) giveUp('endless output');
         else this.#chunks[name].push(chunk);
       });
     }
     child.stdin.on('error', () => {}); // the client may exit before it reads all input
-    child.once('error', (error) => giveUp(`none: ${error.message}`));
+    child.once('error', (error) => giveUp(error.message));
     this.ended = new Promise((resolve) => {
       child.once('close', (code, signal) => {
         clearTimeout(timer);
+        this.#child = null;
         this.code ??= code ?? signal;
         resolve(this);
       });
@@ -66,12 +71,14 @@ class Run {
 
   /** Standard output, followed by standard error. */
   get text() {
-    return stripVTControlCharacters(`${this.stdout}${Buffer.concat(this.#chunks.stderr)}`).replace(/\n+$/, '');
+    const text = stripVTControlCharacters(`${this.stdout}${Buffer.concat(this.#chunks.stderr)}`);
+    return text.replace(NOTICE, '').replace(/\n+$/, '');
   }
 
-  type(line) {
-    this.command += `\ninput: ${line}`;
-    this.#child.stdin.write(`${line}\n`);
+  type(...lines) {
+    this.command += lines.map((line) => `\ninput: ${line}`).join('');
+    this.#child?.stdin.write(lines.map((line) => `${line}\n`).join(''));
+    return this;
   }
 
   /** A string must be the whole output. In a list, each string must be a part of it. Patterns must match. */
@@ -84,24 +91,29 @@ class Run {
   expect(expected) {
     if (this.#has(expected)) return this;
     const wanted = typeof expected === 'string' ? expected : `output with\n${[expected].flat().join('\n')}`;
-    const ending = this.code === null || this.code === 0 ? '' : `\n(exit code ${this.code})`;
-    throw new Mismatch(this.command, wanted || 'no output', (this.text || 'no output') + ending);
+    throw Object.assign(new Mismatch({ run: this }, wanted || 'no output', outputOf(this)), { hasOutput: true });
   }
 
   /** Compares a value that the check has derived from the output. */
   expectSame(found, expected, what) {
     if (isDeepStrictEqual(found, expected)) return;
-    throw new Mismatch(this.command, `${what}: ${JSON.stringify(expected)}`, JSON.stringify(found));
+    throw new Mismatch({ run: this }, `${what}: ${JSON.stringify(expected)}`, JSON.stringify(found));
   }
 
-  /** Waits until a client that keeps running has printed this. */
+  /** Waits until a client that keeps running has printed this, or a complete line that rules it out. */
   async until(expected) {
-    await until(() => this.code !== null || this.#has(expected));
+    const isWrong = () => typeof expected === 'string' && this.stdout.at(-1) === 10 && !expected.startsWith(this.text);
+    await until(() => this.code !== null || this.#has(expected) || isWrong());
     return this.expect(expected);
   }
 
+  /** Ends the process group, because the client may be a script around the real one. */
   stop() {
-    this.#child.kill('SIGKILL');
+    try {
+      if (this.#child !== null) process.kill(-this.#child.pid, 'SIGKILL');
+    } catch {
+      // The client has just ended, or has never started.
+    }
     return this.ended;
   }
 }
@@ -111,11 +123,17 @@ class Session {
   undo = [];
   #runs = [];
   #connection = null;
+  #connections = [];
   #signal;
 
   constructor({ client, servers, address, dir, signal, setup }) {
     Object.assign(this, { client, servers, address, dir, setup });
     this.#signal = signal;
+  }
+
+  /** Whose replies to expect: those of the server that INFO names, or else those of the client's own server. */
+  get profile() {
+    return this.servers.profile ?? this.client.profile;
   }
 
   /**
@@ -129,8 +147,9 @@ class Session {
     const login = (value) => (to === undefined && password ? { REDISCLI_AUTH: value } : {});
     const options = { input, cwd: this.dir, env: { ...login(password), ...env }, shownEnv: { ...login('…'), ...env } };
     const run = new Run(this.client.path, [...wordsOf(target), ...wordsOf(args)], options);
+    run.readsCommands = wordsOf(args).every((word) => SESSION_OPTION.test(word));
     this.#runs.push(run);
-    redisCli.history.push(run.command);
+    redisCli.history.push(run);
     return run;
   }
 
@@ -142,43 +161,76 @@ class Session {
     return run;
   }
 
+  async #connect() {
+    this.#signal.throwIfAborted();
+    const connection = await settingUp(() => connect(this.address));
+    this.#connections.push(connection);
+    return connection;
+  }
+
   /** Sends a command on the runner's own connection. */
   async call(command) {
     this.#signal.throwIfAborted();
-    const args = wordsOf(command);
-    this.#connection ??= await connect(this.address).catch((error) => {
-      const step = this.address.password ? 'a connection and AUTH' : 'a connection';
-      throw new Mismatch(`${step} (by the runner)`, 'success', error.message || error.code);
-    });
-    return this.#connection.call(...args).catch((error) => {
-      throw new Mismatch(`${args.join(' ').slice(0, 200)} (sent by the runner)`, 'a reply', error.message);
+    if (this.#connection?.isClosed !== false) this.#connection = await this.#connect();
+    const request = wordsOf(command);
+    return this.#connection.call(...request).catch((error) => {
+      throw Object.assign(new Mismatch({ request }, 'no error', error.message || error.code), { cause: error });
     });
   }
 
-  async given(...commands) {
-    for (const command of commands) await this.call(command);
+  /** Sends commands that are not the subject of the check. Each must have its oldest form. */
+  given(...commands) {
+    return settingUp(async () => {
+      for (const command of commands) await this.call(command);
+    });
   }
 
-  /** Checks what the client's commands have left in the server. */
+  /** Checks what the client's commands have left in the server. If the server cannot say, the check is not run. */
   async holds(command, expected) {
-    const found = await this.call(command);
+    const found = await settingUp(() => this.call(command));
     if (isDeepStrictEqual(found, expected)) return;
-    const commands = [this.#runs.at(-1)?.command, `then ${wordsOf(command).join(' ')} (sent by the runner)`];
-    throw new Mismatch(commands.join('\n'), JSON.stringify(expected), JSON.stringify(found));
+    throw new Mismatch({ request: wordsOf(command) }, JSON.stringify(expected), JSON.stringify(found));
   }
 
-  /** Sends a command, and `undo` after the check. A command that the server has refused needs no undoing. */
+  /**
+   * Opens a connection for what the client does not show, such as the difference between a push and an array. Returns a
+   * function that sends a command, unless that is null, and compares the next frames with strings or patterns.
+   */
+  async wire(protocol) {
+    const connection = await this.#connect();
+    let request;
+    const exchange = async (command, ...frames) => {
+      if (command !== null) {
+        request = wordsOf(command);
+        connection.send(...request);
+      }
+      for (const expected of frames) {
+        const found = String(await connection.readFrame().catch((error) => error.message));
+        const isText = typeof expected === 'string';
+        if (isText ? found === expected : expected.test(found)) continue;
+        throw new Mismatch({ request }, isText ? JSON.stringify(expected) : expected, JSON.stringify(found));
+      }
+    };
+    if (protocol === '-3') await exchange('HELLO 3', /^%/);
+    return exchange;
+  }
+
+  /** Sends a command of the set-up, and `undo` after the check. A refused command needs no undoing. */
   async change(command, undo) {
     this.undo.unshift(wordsOf(undo));
-    await this.call(command).catch((error) => {
-      if (this.#connection?.isClosed !== true) this.undo.shift();
-      throw error;
+    await this.given(command).catch((notRun) => {
+      if (notRun.cause?.cause instanceof ReplyError) this.undo.shift();
+      throw notRun;
     });
   }
 
   async configure(name, value) {
-    const [, before] = await this.call(['CONFIG', 'GET', name]);
-    if (before === undefined) throw new Mismatch(`CONFIG GET ${name} (sent by the runner)`, 'its value', 'none');
+    const before = await settingUp(async () => {
+      const request = ['CONFIG', 'GET', name];
+      const found = (await this.call(request))?.[1];
+      if (found === undefined) throw new Mismatch({ request }, 'its value', 'none');
+      return found;
+    });
     await this.change(['CONFIG', 'SET', name, value], ['CONFIG', 'SET', name, before]);
   }
 
@@ -187,13 +239,10 @@ class Session {
     writeFileSync(join(this.dir, name), content);
   }
 
-  stopClients() {
-    return Promise.all(this.#runs.map((run) => run.stop()));
-  }
-
   async close() {
-    await this.stopClients();
-    this.#connection?.close();
+    for (const connection of this.#connections) connection.close();
+    for (const run of this.#runs) run.code ??= 'still running';
+    await Promise.all(this.#runs.map((run) => run.stop()));
   }
 }
 
@@ -215,20 +264,32 @@ export function runChecks(area, { client, servers, report, signal }) {
       }
       await report.check(one.name, async () => {
         setup ??= await area.setup?.(areaDir);
-        const address = await servers.acquire(setup?.config);
+        const address = await settingUp(() => servers.acquire(setup?.config));
         await withTempDir((dir) => runOne(one, new Session({ client, servers, address, dir, signal, setup }), signal));
       });
     }
   });
 }
 
+const DOCS_CRASH = 'the client crashes on the reply to COMMAND DOCS';
+
+/** Before it reads commands from standard input, the client sends COMMAND DOCS. An error reply does it no harm. */
+async function crashesAtStart(run, session) {
+  if (!run?.readsCommands || !CRASH.test(run.code)) return false;
+  return CRASH.test((await session.start('', { input: '' }).ended).code);
+}
+
 async function runOne({ run }, session, signal) {
-  const stopClients = () => session.stopClients();
-  signal.addEventListener('abort', stopClients);
+  const close = () => session.close();
+  signal.addEventListener('abort', close);
   try {
     await run(session);
+  } catch (error) {
+    throw (await crashesAtStart(error.run, session))
+      ? new NotRun(new Diagnosis(DOCS_CRASH, `The cause: ${DOCS_CRASH}.`))
+      : error;
   } finally {
-    signal.removeEventListener('abort', stopClients);
+    signal.removeEventListener('abort', close);
     await session.close();
     await session.servers.release(session.address, session.undo);
   }

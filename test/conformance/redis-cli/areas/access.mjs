@@ -3,8 +3,10 @@ import { randomBytes } from 'node:crypto';
 import { join } from 'node:path';
 import { freePort } from '../../../support/launcher.mjs';
 import { makeCredentials } from '../../tls.mjs';
+import { settingUp } from '../problems.mjs';
 import { OTHER_DB } from '../servers.mjs';
 import { check } from '../session.mjs';
+import { piped } from './keyspace.mjs';
 
 const PASSWORD = 'open:s@same';
 const WRONG_PASSWORD = 'WRONGPASS invalid username-password pair or user is disabled.';
@@ -13,59 +15,119 @@ const NO_AUTH = 'NOAUTH Authentication required.';
 /** The options that reach the server without logging in. */
 const anonymous = ({ address }) => ['-h', address.host, '-p', address.port, '--no-auth-warning'];
 
-const login = (name, args, expected, options) =>
-  check(name, (t) =>
-    t.prints(`${args} get cli:k`, expected, { to: anonymous(t), given: ['SET cli:k guarded'], ...options }),
-  );
+/** Each is close to the right password. */
+const nearMisses = (password) => [password.slice(0, -1), `${password}x`, password.toUpperCase()];
+
+/** `optionsOf` returns the options of `prints` that log in with a password. */
+const login = (name, optionsOf, accepted = 'guarded') =>
+  check(name, async (t) => {
+    const attempt = (password, expected) => {
+      const { args = '', ...options } = optionsOf(password, t);
+      return t
+        .start(`${args} get cli:k`, { to: anonymous(t), input: '', ...options })
+        .ended.then((run) => run.expect(expected));
+    };
+    await t.given(`SELECT ${OTHER_DB}`, 'SET cli:k in-another-database', 'SELECT 0', 'SET cli:k guarded');
+    await attempt(PASSWORD, accepted);
+    for (const wrong of nearMisses(PASSWORD))
+      await attempt(wrong, [`AUTH failed: ${WRONG_PASSWORD}`, /^(?![\s\S]*(guarded|in-another))/]);
+  });
+
+const anonymously = (name, rows) =>
+  check(name, async (t) => {
+    const input = rows.map(([line]) => `${line}\n`).join('');
+    const expected = new RegExp(`^${rows.map(([, reply]) => reply).join('\\n')}$`);
+    await t.prints('--csv', expected, { to: anonymous(t), input, given: ['SET cli:k guarded'] });
+    await t.holds('GET cli:k', 'guarded');
+  });
+const [REFUSED, WRONG] = [NO_AUTH, WRONG_PASSWORD].map((message) => `ERROR,"${message}"`);
 
 export const PASSWORDS = {
   name: 'passwords',
   about: '-a, --askpass, REDISCLI_AUTH and -u',
   setup: () => ({ config: { requirepass: PASSWORD } }),
   checks: [
-    login('no password', '', NO_AUTH),
-    login('a wrong password', '-a wrong', [NO_AUTH, `AUTH failed: ${WRONG_PASSWORD}`]),
-    login('-a', `-a ${PASSWORD}`, 'guarded'),
-    login('-a with -3', `-3 -a ${PASSWORD}`, 'guarded'),
-    login('REDISCLI_AUTH', '', 'guarded', { env: { REDISCLI_AUTH: PASSWORD } }),
-    login('--askpass', '--askpass', /guarded$/m, { input: `${PASSWORD}\n` }),
-    check('-u with a password and a database', async (t) => {
-      const url = `redis://default:${encodeURIComponent(PASSWORD)}@127.0.0.1:${t.address.port}/${OTHER_DB}`;
-      await t.given(`SELECT ${OTHER_DB}`, 'SET cli:k guarded');
-      await t.prints('get cli:k', 'guarded', { to: ['-u', url, '--no-auth-warning'] });
-    }),
-    check('AUTH in a session, and RESET', (t) =>
-      t.prints('--no-raw', `OK\nPONG\nRESET\n(error) ${NO_AUTH}`, {
-        to: anonymous(t),
-        input: `auth ${PASSWORD}\nping\nreset\nping\n`,
+    anonymously('no password', [
+      ['get cli:k', REFUSED],
+      ['set cli:k stolen', REFUSED],
+      ['ping', REFUSED],
+    ]),
+    login('-a', (password) => ({ args: `-a ${password}` })),
+    login('-a with -3', (password) => ({ args: `-3 -a ${password}` })),
+    login('REDISCLI_AUTH', (password) => ({ env: { REDISCLI_AUTH: password } })),
+    login('--askpass', (password) => ({ args: '--askpass', input: `${password}\n` }), /guarded$/),
+    login(
+      '-u with a password and a database',
+      (password, { address }) => ({
+        to: [
+          '-u',
+          `redis://${encodeURIComponent(password)}@127.0.0.1:${address.port}/${OTHER_DB}`,
+          '--no-auth-warning',
+        ],
       }),
+      'in-another-database',
     ),
+    anonymously('AUTH in a session', [
+      ['auth ""', WRONG],
+      ['set cli:k stolen', REFUSED],
+      [`auth ${PASSWORD}`, '"OK"'],
+      ['get cli:k', '"guarded"'],
+    ]),
+    anonymously('HELLO with AUTH', [
+      ['hello 2', 'ERROR,"NOAUTH .*"'],
+      ['hello 2 auth default wrong', WRONG],
+      [`hello 2 auth nobody ${PASSWORD}`, WRONG],
+      ['set cli:k stolen', REFUSED],
+      [`hello 2 auth default ${PASSWORD}`, '"server",.*'],
+      ['get cli:k', '"guarded"'],
+    ]),
+    anonymously('RESET logs out', [
+      [`auth ${PASSWORD}`, '"OK"'],
+      ['reset', '"RESET"'],
+      ['set cli:k stolen', REFUSED],
+    ]),
   ],
 };
 
+const FORBIDDEN_KEY = /^NOPERM .* access .*key.*$/;
+
 /** The name is random, so that it cannot replace a user of a running server. */
-const asUser = (name, run) =>
+const asUser = (name, rules, run) =>
   check(name, async (t) => {
-    const [user, password] = [`cli-${randomBytes(4).toString('hex')}`, randomBytes(16).toString('hex')];
-    await t.change(`ACL SETUSER ${user} on >${password} ~cli:own:* +get +acl|whoami`, `ACL DELUSER ${user}`);
-    await t.given('SET cli:own:k mine');
-    await run(t, { to: [...anonymous(t), '--user', user, '--pass', password] }, user);
+    const [user, password] = [`cli-${randomBytes(4).toString('hex')}`, `p${randomBytes(16).toString('hex')}`];
+    await t.change(`ACL SETUSER ${user} on >${password} ~cli:own:* ${rules}`, `ACL DELUSER ${user}`);
+    await t.given('SET cli:own:k mine', 'SET cli:other theirs');
+    await run(t, { to: [...anonymous(t), '--user', user, '--pass', password] }, user, password);
   });
 
 export const USERS = {
   name: 'users',
   about: '--user and --pass',
   checks: [
-    asUser('the login selects the user', (t, options, user) => t.prints('acl whoami', user, options)),
-    asUser('an allowed command', (t, options) => t.prints('get cli:own:k', 'mine', options)),
-    asUser('a forbidden key', (t, options) => t.prints('get cli:other', /^NOPERM .* access .*key/, options)),
-    asUser('a forbidden command', async (t, options) => {
-      await t.prints('del cli:own:k', /^NOPERM .* has no permissions to run the 'del' command$/, options);
-      await t.holds('GET cli:own:k', 'mine');
+    asUser('the login selects the user', '+acl|whoami', (t, options, user) => t.prints('acl whoami', user, options)),
+    asUser('only the right password is accepted', '+get', async (t, _, user, password) => {
+      const wrong = [...[...nearMisses(password), '""'].map((other) => `${user} ${other}`), `${user}x ${password}`];
+      const input = [...wrong, `${user} ${password}`].map((words) => `auth ${words}\n`).join('');
+      await t.prints('--csv', `${`${WRONG}\n`.repeat(wrong.length)}"OK"`, { to: anonymous(t), input });
     }),
-    asUser('a disabled user', async (t, options, user) => {
+    asUser('allowed and forbidden keys', '+get +set +del', async (t, options) => {
+      await t.prints('get cli:own:k', 'mine', options);
+      for (const command of ['get cli:other', 'set cli:other mine', 'del cli:own:k cli:other'])
+        await t.prints(command, FORBIDDEN_KEY, options);
+      await t.holds('GET cli:other', 'theirs');
+    }),
+    asUser('allowed and forbidden commands', '+get', async (t, options) => {
+      await t.prints('del cli:own:k', /^NOPERM .* has no permissions to run the 'del' command.*$/, options);
+      await t.prints('get cli:own:k', 'mine', options);
+    }),
+    asUser('allowed and forbidden channels', '+publish resetchannels &cli:own', async (t, options) => {
+      await t.prints('publish cli:own news', '0', options);
+      await t.prints('publish cli:other news', /^NOPERM .* access .*channel.*$/, options);
+    }),
+    asUser('a disabled user', '+get', async (t, options, user, password) => {
+      await t.prints('get cli:own:k', 'mine', options);
       await t.given(`ACL SETUSER ${user} off`);
-      await t.prints('ping', [`AUTH failed: ${WRONG_PASSWORD}`], options);
+      await t.prints(`auth ${user} ${password}`, WRONG_PASSWORD, { to: anonymous(t) });
     }),
   ],
 };
@@ -75,7 +137,7 @@ async function setUpTls() {
   const port = await freePort();
   const identityOf = (files) => ['--cert', files['tls-cert-file'], '--key', files['tls-key-file']];
   return {
-    config: { ...directives, 'tls-port': port, 'tls-auth-clients': 'yes' },
+    config: { 'tls-port': port, ...directives, 'tls-auth-clients': 'yes' },
     port,
     tls: ['-p', port, '--tls'],
     trust: ['--cacert', directives['tls-ca-cert-file']],
@@ -85,19 +147,26 @@ async function setUpTls() {
   };
 }
 
-const accepted = (name, optionsOf) =>
-  check(name, (t) => t.prints('get cli:k', 'encrypted', { to: optionsOf(t.setup), given: ['SET cli:k encrypted'] }));
+const trusted = ({ tls, trust, identity }) => [...tls, ...trust, ...identity];
+const expectAccepted = (t, to) => t.prints('get cli:tls', 'encrypted', { to, given: ['SET cli:tls encrypted'] });
+const accepted = (name, optionsOf) => check(name, (t) => expectAccepted(t, optionsOf(t.setup)));
+
+/** A server without TLS refuses every client, so a refusal counts only if a trusted client gets in. */
+const refused = (name, optionsOf, expected) =>
+  check(name, async (t) => {
+    await settingUp(() => expectAccepted(t, trusted(t.setup)));
+    await expectRefused(t, optionsOf(t.setup), expected);
+  });
 
 /** The text of a failed handshake depends on the TLS library, and on which side notices first. */
-const refused = (name, optionsOf, expected = /^(Could not (connect|negotiate)|Error|I\/O error)/m) =>
-  check(name, async (t) => {
-    const run = await t.start('set cli:k v', { to: optionsOf(t.setup), input: '' }).ended;
-    // In TLS 1.3 the client sends its command before the server has judged it. Without an alert (see
-    // docs/DIFFERENCES.md), it then writes to a closed socket.
-    if (run.code !== 'SIGPIPE') run.expect(expected).expectSame(run.code, 1, 'exit code');
-    else run.expect('');
-    await t.holds('EXISTS cli:k', 0);
-  });
+async function expectRefused(t, to, expected = /^(Could not (connect|negotiate)|Error|I\/O error)/m) {
+  const run = await t.start('set cli:k v', { to, input: '' }).ended;
+  // In TLS 1.3 the client sends its command before the server has judged it. Without an alert (see
+  // docs/DIFFERENCES.md), it then writes to a closed socket.
+  if (run.code !== 'SIGPIPE') run.expect(expected).expectSame(run.code, 1, 'exit code');
+  else run.expect('');
+  await t.holds('GET cli:k', null);
+}
 
 export const TLS = {
   name: 'tls',
@@ -105,7 +174,7 @@ export const TLS = {
   needs: '--tls',
   setup: setUpTls,
   checks: [
-    accepted('--cacert, --cert and --key', ({ tls, trust, identity }) => [...tls, ...trust, ...identity]),
+    accepted('--cacert, --cert and --key', trusted),
     accepted('--insecure and --sni', ({ tls, identity }) => [...tls, '--insecure', '--sni', 'localhost', ...identity]),
     accepted('a rediss:// URL', ({ port, trust, identity }) => [
       '-u',
@@ -121,8 +190,15 @@ export const TLS = {
     refused('no client certificate', ({ tls, trust }) => [...tls, ...trust]),
     refused('an untrusted client', ({ tls, trust, otherIdentity }) => [...tls, ...trust, ...otherIdentity]),
     refused('plain text on the TLS port', ({ port }) => ['-p', port]),
+    check('tls-auth-clients optional accepts no certificate, but no untrusted one', async (t) => {
+      const { tls, trust, otherIdentity } = t.setup;
+      await settingUp(() => expectAccepted(t, trusted(t.setup)));
+      await t.configure('tls-auth-clients', 'optional');
+      await expectAccepted(t, [...tls, ...trust]);
+      await expectRefused(t, [...tls, ...trust, ...otherIdentity]);
+    }),
     check('a value of many TLS records', async (t) => {
-      const to = [...t.setup.tls, ...t.setup.trust, ...t.setup.identity];
+      const to = trusted(t.setup);
       const value = randomBytes(100_000).toString('hex');
       await t.prints('-x set cli:k', 'OK', { to, input: value });
       await t.prints('get cli:k', value, { to });
@@ -139,11 +215,16 @@ export const SOCKETS = {
       await t.prints('set cli:k local', 'OK', { to: t.setup.to });
       await t.prints('get cli:k', 'local');
     }),
-    check('CLIENT INFO shows the socket', (t) =>
-      t.prints('client info', [/ addr=\S+\/s:0/, `${t.setup.to[1]}:0`, ' flags=U '], { to: t.setup.to }),
-    ),
+    check('CLIENT LIST shows the socket', async (t) => {
+      const own = (flags) => new RegExp(`^id=.* flags=${flags} .* cmd=client`, 'm');
+      await t.prints('client list', [`${t.setup.to[1]}:0`, own('U')], { to: t.setup.to });
+      await t.prints('client list', own('N'));
+    }),
     check('--pipe', async (t) => {
-      await t.prints('--pipe', /^errors: 0, replies: 1000$/m, { to: t.setup.to, input: 'INCR cli:n\r\n'.repeat(1000) });
+      await t.prints('--pipe', piped(1000), {
+        to: t.setup.to,
+        input: '*2\r\n$4\r\nINCR\r\n$5\r\ncli:n\r\n'.repeat(1000),
+      });
       await t.holds('GET cli:n', '1000');
     }),
   ],

@@ -34,21 +34,26 @@ async function throughClosingRelay({ host, port }, run) {
   }
 }
 
+/** The client measures any reply to PING, even an error. */
+const latency = (name, run) => check(name, (t) => t.holds('PING', 'PONG').then(() => run(t)));
+
 export const STATISTICS = {
   name: 'statistics',
   about: '--stat, the --latency modes, --lru-test and --vset-recall',
   checks: [
     check('--stat counts keys, blocked clients and requests', async (t) => {
-      await t.given('MSET cli:a 1 cli:b 2 cli:c 3');
+      await t.given('SET cli:a 1', 'SET cli:b 2', 'SET cli:c 3');
+      // The runner and two clients are connected. A running server may have others.
+      const clients = t.servers.options === undefined ? '([3-9]|\\d\\d+)' : '3';
       t.start('blpop cli:none 0', { input: '' });
       // The client does not flush its output to a pipe, so the short interval must fill the buffer.
       const run = t.start('--stat -i 0.005', { input: '' });
       await run.until([
         /^keys +mem +clients +blocked +requests +connections/m,
-        /^3 +[\d.]+[BKMG] +\d+ +1 +\d+ \(\+1\) +\d+/m,
+        new RegExp(`^3 +[1-9][\\d.]*[BKMG] +${clients} +1 +[1-9]\\d* \\(\\+1\\) +([3-9]|\\d\\d+) `, 'm'),
       ]);
     }),
-    check('--latency prints its minimum, maximum, average and samples', async (t) => {
+    latency('--latency prints its minimum, maximum, average and samples', async (t) => {
       const run = await t.prints('--latency -i 0.3', /^\d+ \d+ \d+\.\d\d [1-9]\d*$/);
       const [min, max, average] = run.text.split(' ').map(Number);
       run.expectSame(
@@ -57,12 +62,12 @@ export const STATISTICS = {
         'the order',
       );
     }),
-    check('--latency-history begins a new range', (t) =>
+    latency('--latency-history begins a new range', (t) =>
       t
         .start('--no-raw --latency-history -i 0.2', { input: '' })
         .until(/avg: [\d.]+ \(\d+ samples\) -- [\d.]+ seconds range\n.*\(1 samples\)/),
     ),
-    check('--latency-dist draws a spectrum', (t) =>
+    latency('--latency-dist draws a spectrum', (t) =>
       t.start('--latency-dist -i 0.2', { input: '' }).until(/^From 0 to 100%.*\n-+\n\.-\*#123456789A/m),
     ),
     check('--lru-test hits the keys that it has written', async (t) => {
@@ -73,13 +78,13 @@ export const STATISTICS = {
       );
       const [gets, hits, misses] = report.exec(run.expect(report).text).slice(1).map(Number);
       run.expectSame(hits + misses, gets, 'hits and misses');
-      const keys = await t.call('KEYS lru:*');
-      run.expectSame(new Set(await Promise.all(keys.map((key) => t.call(['STRLEN', key])))).size, 1, 'value lengths');
+      // The client writes five random letters, most often to this key.
+      await t.prints('get lru:1', /^[A-z]{5}$/);
     }),
     check(
       '--vset-recall finds all neighbors in a small vector set',
       async (t) => {
-        for (let i = 0; i < 8; i++) await t.call(`VADD cli:v VALUES 2 ${Math.cos(i * i)} ${Math.sin(i * i)} e${i}`);
+        for (let i = 0; i < 8; i++) await t.given(`VADD cli:v VALUES 2 ${Math.cos(i * i)} ${Math.sin(i * i)} e${i}`);
         const run = t.start('--vset-recall cli:v --vset-recall-count 8', { input: '' });
         await run.until(['cli:v (dimension: 2)', 'Queries: 20 | Avg recall: 100.00%']);
       },
