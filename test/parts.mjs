@@ -87,18 +87,18 @@ export const PARTS = [
     'the reference solution passes the course project, and the starters fail',
     js('project/run.mjs'),
     {
-      ci: ['--only reference,starters,partition'],
+      ci: ['--only reference,starters,rules,partition'],
       long: [],
     },
   ),
   withWorkers('project-grader', "the course project's grader, on real servers and on mistakes", js('project/run.mjs'), {
     release: [
-      '--only real,ours,mistakes,broken,among-real,own-cluster,own-clients,own-mistakes',
+      '--only real,ours,mistakes,broken,among-real,own-cluster,own-clients,own-mistakes,variants',
       '--only partition-real,partition-mistakes',
     ],
     long: [
       '--only valkey,redis8,other-mistakes,among-valkey',
-      '--only own-other-servers,own-other-clients,own-other-mistakes',
+      '--only own-other-servers,own-other-clients,own-other-mistakes,variants-other-stages',
       '--only partition-other-servers,partition-other-mistakes',
     ],
   }),

@@ -60,7 +60,10 @@ export class NodeProcess extends Member {
       const found = `Nothing listens on ${LOCALHOST}:${each} (${name}).`;
       await session.eventually(async () => (await acceptsConnections(each)) || found, 0, 'start');
     }
-    session.expect('PING gets the reply PONG.', 'The reply shows that the node is ready.');
+    session.expect(
+      'PING gets the reply PONG.',
+      'The reply shows that the node is ready. It must accept several connections.',
+    );
     await session.eventually(() => this.replies('PING', 'PONG'));
     session.running.add(this);
   }
@@ -175,7 +178,9 @@ export class NodeProcess extends Member {
         if (program !== this.program) return;
         const ended = `ended with ${typeof status === 'number' ? 'exit code' : 'signal'} ${status}`;
         if (this.kind !== 'student') return session.abort(new UserError(`sextet-server ${ended}:\n${program.output}`));
-        const why = 'A node must run in the foreground until it is killed, even if a connection fails.';
+        const why =
+          'A node must run in the foreground until it is killed, even if a connection fails. It must ' +
+          'ignore the options that it does not know.';
         session.abort(new StageFailure(`The program ${ended}.`, 'crash', why));
       },
       (error: Error) => {

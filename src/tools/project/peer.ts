@@ -11,6 +11,7 @@ import {
   type GossipEntry,
   type Packet,
   type PacketOf,
+  type PingExtension,
   type Sender,
 } from '../../gossip/bus/packet-codec.js';
 import { FLAG, type MessageName, STATE } from '../../gossip/bus/packet-layout.js';
@@ -93,8 +94,12 @@ export class Peer extends Member {
     await this.settle();
   }
 
-  ping(entries: GossipEntry[] = [], type: 'PING' | 'MEET' = 'PING'): Promise<PacketOf<'PONG'>> {
-    return this.exchange(type, () => this.send(type, { kind: 'gossip', entries, extensions: [] }));
+  ping(
+    entries: GossipEntry[] = [],
+    type: 'PING' | 'MEET' = 'PING',
+    extensions: PingExtension[] = [],
+  ): Promise<PacketOf<'PONG'>> {
+    return this.exchange(type, () => this.send(type, { kind: 'gossip', entries, extensions }));
   }
 
   /** Only for a stranger: a member's PONG could otherwise get between the two pieces. */
@@ -230,7 +235,7 @@ export function createPeers<Name extends string>(session: Session, node: Member,
 export async function awaitLinks(session: Session, peers: readonly Peer[]): Promise<void> {
   session.expect(
     'After it starts, your node connects to every member in nodes.conf and sends a PING at once.',
-    'A node must find its cluster again without an operator.',
+    'A node must find its cluster again without an operator. Save each member when you add it, and load them all.',
   );
   for (const peer of peers) await peer.awaitHeartbeats();
 }

@@ -11,6 +11,9 @@ import { type Session, StageFailure } from './session.js';
 import { shorten } from './trace.js';
 
 const NEWLINE = 0x0a;
+export const GETACK = 'REPLCONF GETACK *';
+/** After these 18 bytes, the keys follow as SETs up to the first PING. */
+export const EMPTY_SNAPSHOT = `REDIS0009\xff${'\0'.repeat(8)}`;
 
 /**
  * Returns an RDB file, whose checksum of zero is not verified. It has an auxiliary field, as a real server's does,
@@ -27,6 +30,8 @@ export class ReplicationSource {
   offset = randomInt(1000, 9000);
   /** Refuses PSYNC. */
   isLoading = false;
+  snapshot: 'whole' | 'empty' | 'cut short' = 'whole';
+  private hasRefused = false;
   private acknowledged = 'nothing';
   private stream: Socket | null = null;
   private readonly sockets = new Set<Socket>();
@@ -49,8 +54,8 @@ export class ReplicationSource {
     this.stream = null;
   }
 
-  /** Waits for a handshake, streams the commands, and waits until the node has acknowledged them. */
-  async replicate(...commands: string[]): Promise<void> {
+  /** Waits for a handshake, and streams the commands. */
+  async send(...commands: string[]): Promise<void> {
     const { session, primary } = this;
     await session.eventually(() => this.stream !== null || `${primary.name} received no new PSYNC.`);
     for (const command of commands) {
@@ -59,11 +64,30 @@ export class ReplicationSource {
       session.trace.add(`${primary.name} -> you: ${command} (${bytes.length} bytes, up to offset ${this.offset})`);
       this.stream?.write(bytes);
     }
+  }
+
+  /** Sends the commands, and waits until the node has acknowledged them. */
+  async replicate(...commands: string[]): Promise<void> {
+    const { session, primary } = this;
+    await this.send(...commands);
+    // The reply to GETACK need not count that command.
+    const uncounted = commands.at(-1) === GETACK ? encodeCommand(GETACK.split(' ')).length : 0;
+    const { expectation } = session;
+    session.expect(
+      `Your node reads the snapshot and the stream of ${primary.name}, and sends its offset in REPLCONF ACK every second.`,
+      'The offset starts at that of +FULLRESYNC, and counts the bytes of every command after the snapshot. ' +
+        'PROJECT-FORMATS.md lists the steps.',
+    );
     await session.eventually(
       () =>
-        this.acknowledged === String(this.offset) ||
+        [this.offset, this.offset - uncounted].map(String).includes(this.acknowledged) ||
         `${primary.name} is at offset ${this.offset}, but REPLCONF ACK has reported ${this.acknowledged}.`,
     );
+    session.expectation = expectation;
+  }
+
+  awaitRefusal(): Promise<void> {
+    return this.session.eventually(() => this.hasRefused || `${this.primary.name} received no PSYNC.`);
   }
 
   awaitClose(): Promise<void> {
@@ -108,11 +132,14 @@ export class ReplicationSource {
       this.refuse(`the listening-port ${shorten(value)} instead of ${this.node.port}`);
     else if (option === 'MYID') reply(`+${this.primary.id}`);
     else if (name !== 'PSYNC') reply(name === 'PING' ? '+PONG' : '+OK');
-    else if (this.isLoading) reply('-LOADING Redis is loading the dataset in memory');
-    else {
+    else if (this.isLoading) {
+      this.hasRefused = true;
+      reply('-LOADING Redis is loading the dataset in memory');
+    } else {
       reply(`\n+FULLRESYNC ${this.primary.id} ${this.offset}`);
-      const snapshot = snapshotOf(this.primary);
-      socket.write(`\n$${snapshot.length}\r\n${snapshot}`, 'latin1');
+      const snapshot = this.snapshot === 'empty' ? EMPTY_SNAPSHOT : snapshotOf(this.primary);
+      const sent = this.snapshot === 'cut short' ? snapshot.slice(0, -1) : snapshot;
+      socket.write(`\n$${snapshot.length}\r\n${sent}`, 'latin1');
       this.stream = socket;
       this.acknowledged = 'nothing';
     }

@@ -1,9 +1,11 @@
 /**
  * Faults that are put into a copy of the reference solution. Each has a stage, a file, a text with its replacement, and
- * a pattern for the explanation: `kind: expected found why`.
+ * a pattern for the explanation: `kind: expected found why`. `also` has further edits. rules.mjs gives each its rule.
  */
 const mistake = (stage, file, from, to, explanation) => ({ stage, file, from, to, explanation });
 const inCodec = (from, to, explanation) => mistake(2, '../starter/js/packet', from, to, explanation);
+const inReplication = (from, to, explanation) => mistake(7, '../starter/js/replication', from, to, explanation);
+const inRuntime = (stage, from, to, explanation) => mistake(stage, '../starter/js/runtime', from, to, explanation);
 const half = (stage) => mistake(stage, 'cluster', '> voters.length', '>= voters.length', /Half is not a majority/);
 /** Turns a condition off. */
 const without = (stage, file, condition, explanation) => mistake(stage, file, condition, 'false', explanation);
@@ -38,10 +40,45 @@ export const OTHER = {
   'only uppercase actions': mistake(8, 'commands', 'action.toUpperCase()', 'action', /actions and ASKING ignore case/),
   'a wrong polynomial': mistake(1, 'commands', '0x1021', '0x8005', /CRC16/),
   'an empty hash tag': mistake(1, 'commands', '([^}]+)', '([^}]*)', /hash tags/),
-  'a slot as a string': mistake(1, 'commands', '=> keySlot(key)', '=> String(keySlot(key))', /not an integer/),
+  'a slot as a string': mistake(
+    1,
+    'commands',
+    '=> keySlot(key)',
+    '=> String(keySlot(key))',
+    /returns an integer.*not an integer/,
+  ),
   'a missing key is empty': mistake(1, 'commands', 'get(key) ?? null', "get(key) ?? ''", /instead of "\(nil/),
   'an unowned slot served': mistake(1, 'commands', 'ownerOf(slot);', 'ownerOf(slot) ?? cluster.myself;', /no owner/),
   'a member not listed': mistake(1, 'commands', 'Nodes(members)', 'Nodes(members.slice(1))', /no valid line/),
+  'a key hashed as UTF-8': mistake(1, 'commands', "key, 'latin1')", 'key)', /key's bytes.*caf/),
+  'a value decoded as UTF-8': mistake(
+    1,
+    'commands',
+    'data.set(key, value)',
+    "data.set(key, Buffer.from(Buffer.from(value, 'latin1').toString()).toString('latin1'))",
+    /any bytes.*61efbfbd/,
+  ),
+  'nodes.conf ignored': mistake(1, 'cluster', 'loadConfig(dir)', 'null', /slots that nodes.conf gives it/),
+  'the bus on another port': inRuntime(1, '.listen(options.busPort', '.listen(0', /^start.*port \+ 10000/),
+  'one client at a time': inRuntime(
+    1,
+    'createServer(serveClient)',
+    'Object.assign(createServer(serveClient), { maxConnections: 1 })',
+    /several connections/,
+  ),
+  'an unknown option refused': inRuntime(
+    1,
+    'const port =',
+    "if (args.includes('--cluster-port')) process.exit(2); const port =",
+    /^crash.*options/,
+  ),
+  'a node that leaves the foreground': inRuntime(
+    1,
+    'node = createNode(options);',
+    'process.exit(0);',
+    /^crash.*in the foreground/,
+  ),
+  'no PONG for a client': mistake(1, 'commands', "new Status('PONG')", 'OK', /PING gets the reply PONG/),
 
   'a little-endian length': inCodec('BE(bytes.length', 'LE(bytes.length', /^packet.* field totalLength/),
   'a wrong count': inCodec('entries.length, 14', '9, 14', /^packet.* field count/),
@@ -63,6 +100,38 @@ export const OTHER = {
     '{formatNodes([members[0]])',
     /every member/,
   ),
+  'no OK for MEET': mistake(
+    2,
+    'commands',
+    'Number(port));\n  return OK',
+    'Number(port));\n  return null',
+    /instead of "OK"/,
+  ),
+  'a PONG on the other link': mistake(
+    2,
+    'node',
+    "link.send(cluster.packet('PONG'))",
+    "(sender?.link ?? link).send(cluster.packet('PONG'))",
+    /same link/,
+  ),
+  'no PONG for a stranger': mistake(
+    2,
+    'node',
+    "(type === 'PING' || type === 'MEET') link",
+    "(sender && type !== 'PONG') link",
+    /PING from X got no/,
+  ),
+  'the address of the header': mistake(2, 'membership', ' || link.remoteIp', '', /that of the link/),
+  'an extension not skipped': inCodec(
+    'return [packet, size]',
+    'return [packet, type === "PING" ? HEADER_SIZE + bodySize(type, count) : size]',
+    /up to totalLength/,
+  ),
+  'an unknown type refused': inCodec(
+    'if (bytes.length < size)',
+    "if (type === 'PUBLISH') throw new ProtocolError(type); if (bytes.length < size)",
+    /Skip what you do not know/,
+  ),
 
   'a stranger believed': without(3, 'membership', "type !== 'MEET'", /merge the two clusters/),
   'no gossip': mistake(3, 'cluster', 'gossip: this.peers', 'gossip: []', /No PONG had an entry/),
@@ -78,6 +147,14 @@ export const OTHER = {
     'Object.assign(new Member(entry), entry)',
     /counts twice/,
   ),
+  'a wrong address in gossip': mistake(3, '../starter/js/packet', 'entry.port,', 'entry.busPort,', /has the address/),
+  'a member from gossip not saved': mistake(
+    3,
+    'membership',
+    'cluster.save();',
+    '',
+    /E received no PING.*Save each member/,
+  ),
 
   'no UPDATE': without(4, 'claims', 'owner !== undefined', /received no UPDATE/),
   'an epoch collision left': without(4, 'claims', 'myself.id < sender.id', /same config epoch/),
@@ -90,7 +167,13 @@ export const OTHER = {
     "if (type !== 'UPDATE' && packet.c",
     /Any packet/,
   ),
-  'an epoch lowered': mistake(4, 'node', 'currentEpoch > cluster', 'currentEpoch !== cluster', /new epoch|none lowers/),
+  'an epoch lowered': mistake(
+    4,
+    'node',
+    'currentEpoch > cluster',
+    'currentEpoch !== cluster',
+    /lower one must not replace|none lowers/,
+  ),
   'an epoch not saved': without(4, 'node', 'cluster.save()', /epoch 20 survives/),
   'an epoch from a stranger': mistake(
     4,
@@ -134,6 +217,35 @@ export const OTHER = {
   ),
   'a collision not saved': mistake(4, 'claims', 'Epoch;\n    cluster.save()', 'Epoch', /config epoch survives/),
   'both sides of a collision move': mistake(4, 'claims', 'myself.id < sender.id', 'true', /collide again/),
+  'the current epoch not loaded': mistake(4, 'cluster', 'saved?.currentEpoch ?? 0', '0', /epoch 20 survives/),
+  'an UPDATE from a stranger': mistake(
+    4,
+    'node',
+    'if (sender === undefined',
+    "if (type === 'UPDATE' && !sender) onUpdate(cluster, packet.update); if (sender === undefined",
+    /stranger X/,
+  ),
+  'an UPDATE that always wins': mistake(
+    4,
+    'claims',
+    'owner.setPrimaryId(null);',
+    'owner.setPrimaryId(null); for (const slot of claim.slots) cluster.assign(slot, owner);',
+    /a claim like any other/,
+  ),
+  "a member's role not saved": mistake(
+    4,
+    'claims',
+    'primaryId);\n    cluster.save()',
+    'primaryId)',
+    /Save each change of a member's role/,
+  ),
+  'a collision that takes a used epoch': mistake(
+    4,
+    'claims',
+    'myself.configEpoch = ++cluster.currentEpoch',
+    'myself.configEpoch++',
+    /above the highest current epoch/,
+  ),
 
   'a withdrawn report counted': without(5, 'failure', 'subject.reports.delete(sender)', /withdrawn/),
   'writes in a minority': without(5, 'commands', '!isInMajority(cluster)', /did not get CLUSTERDOWN/),
@@ -182,6 +294,55 @@ export const OTHER = {
     "({ flags }) => !flags.has('pfail')",
     /GET did not get/,
   ),
+  'the node timeout ignored': mistake(
+    5,
+    'cluster',
+    '= nodeTimeoutMs',
+    '= 60_000',
+    /with PFAIL.*--cluster-node-timeout/,
+  ),
+  'links only to primaries': mistake(
+    5,
+    'membership',
+    'of cluster.peers)',
+    'of cluster.peers.filter((each) => !each.primaryId))',
+    /every member.*A1 received no PING/,
+  ),
+  'FAIL sent only to voters': mistake(
+    5,
+    'cluster',
+    'of this.peers)',
+    'of this.peers.filter((each) => each.isVoter))',
+    /A1 received no FAIL.*Every member/,
+  ),
+  'a repeated report not renewed': mistake(
+    5,
+    'failure',
+    'reports.set(sender, now())',
+    'reports.set(sender, subject.reports.get(sender) ?? now())',
+    /last repeated/,
+  ),
+  'FAIL left out of gossip': mistake(
+    5,
+    '../starter/js/packet',
+    'at + 98, entry.flags',
+    "at + 98, new Set([...entry.flags].filter((flag) => flag !== 'fail'))",
+    /gossip still flags C/,
+  ),
+  'reads in a minority': mistake(
+    5,
+    'commands',
+    'command.hasKey ?',
+    "command.hasKey && !(name === 'GET' && !isInMajority(cluster)) ?",
+    /GET did not get CLUSTERDOWN/,
+  ),
+  'redirects in a minority': mistake(
+    5,
+    'commands',
+    '|| !isInMajority',
+    '|| owner === cluster.myself && !isInMajority',
+    /CLUSTERDOWN too/,
+  ),
 
   'a vote against a working primary': without(6, 'election', "!primary?.flags.has('fail')", /not marked FAIL/),
   'a vote in an old epoch': without(6, 'election', 'request.currentEpoch < cluster.currentEpoch', /old epoch/),
@@ -204,6 +365,28 @@ export const OTHER = {
     'for (const p of cluster.peers) p.votedAt =',
     /C1 rec/,
   ),
+  'a vote after any FAIL': mistake(
+    6,
+    'election',
+    "!primary?.flags.has('fail')",
+    "!cluster.peers.some(({ flags }) => flags.has('fail'))",
+    /own primary matters/,
+  ),
+  'a vote for a stranger': mistake(
+    6,
+    'node',
+    'if (sender === undefined',
+    "if (type.endsWith('REQUEST') && !sender) onVoteRequest(cluster, packet.sender, packet, link); if (sender === undefined",
+    /stranger X/,
+  ),
+  'the last vote epoch not loaded': mistake(6, 'cluster', 'saved?.lastVoteEpoch ?? 0', '0', /A forgotten vote/),
+  'an epoch raised after the vote': mistake(
+    6,
+    'node',
+    'if (packet.c',
+    "if (type.endsWith('REQUEST')) onVoteRequest(cluster, sender, packet, link); if (packet.c",
+    /The vote has currentEpoch.*Raise your current epoch/,
+  ),
 
   'half of the votes taken for a win': half(7),
   'an old vote counted': without(7, 'election', 'epoch < election.epoch', /earlier epoch/),
@@ -225,11 +408,18 @@ export const OTHER = {
     '../starter/js/replication',
     'offset += size',
     'offset++',
-    /offset \d+, but .* reported \d+/,
+    /offset \d+, but .* reported \d+.*counts the bytes/,
   ),
   'a wrong listening-port': mistake(7, 'cluster', 'this.myself.port', 'this.myself.busPort', /listening-port/),
   'a replica serves clients': mistake(7, 'commands', 'owner === cluster.myself', 'cluster.primary', /"-MOVED/),
   'a role not saved': mistake(7, 'cluster', 'this.save()', 'primary || this.save()', /E again/),
+  'a demotion not saved': mistake(
+    7,
+    'claims',
+    'cluster.setPrimary(claimant);',
+    '{ cluster.save = () => {}; cluster.setPrimary(claimant); delete cluster.save; }',
+    /still a replica of A after a restart/,
+  ),
   'a win not saved': mistake(7, 'cluster', 'this.save()', 'primary && this.save()', /still a primary/),
   'no candidate once disconnected': mistake(
     7,
@@ -274,6 +464,71 @@ export const OTHER = {
   'a replica in a collision': mistake(7, 'claims', 'myself.primaryId === null', 'true', /Only primaries can collide/),
   'a replica follows one slot': mistake(7, 'claims', 'shardPrimary.slots.size === 0', 'true', /still has other/),
   'a loser that does not follow': mistake(7, 'claims', 'cluster.primary ?? ', '', /abandons its election/),
+  'both role flags': without(
+    7,
+    'cluster',
+    "this.flags.delete(primaryId === null ? 'replica' : 'primary')",
+    /primary\+replica/,
+  ),
+  'a collision with a replica': mistake(
+    7,
+    'claims',
+    'if (sender.primaryId !== null) return;',
+    'if (sender.primaryId === cluster.myself.id) cluster.myself.configEpoch = ++cluster.currentEpoch; if (sender.primaryId !== null) return;',
+    /Your replica A.*Only primaries can collide/,
+  ),
+  'an UPDATE that does not demote': {
+    ...mistake(
+      7,
+      'claims',
+      'shardPrimary.slots.size === 0',
+      'shardPrimary.slots.size === 0 && !isUpdate',
+      /An UPDATE from B gives all/,
+    ),
+    also: [
+      ['claims', 'claimant, { slots, configEpoch }', 'claimant, { slots, configEpoch }, isUpdate'],
+      ['claims', 'owner, claim)', 'owner, claim, true)'],
+    ],
+  },
+  'synchronized before the snapshot': inReplication(
+    'this.offset = Number(words[2])',
+    '(this.offset = Number(words[2])), (this.hasSynced = true)',
+    /before the end of its snapshot/,
+  ),
+  'keys dropped when the connection is lost': {
+    ...inReplication(
+      'this.#isStreaming = true;',
+      "this.#isStreaming = true; this.#socket.on('end', () => this.onLost());",
+      /keeps its keys while it reconnects/,
+    ),
+    also: [['cluster', '      });\n', '      }); this.replication.onLost = () => this.data.clear();']],
+  },
+  'no retry after an error': inReplication(
+    "if (first.startsWith('-'))",
+    "if (first.startsWith('-')) this.close(); if (first.startsWith('-'))",
+    /retries after an error/,
+  ),
+  'a line break expected after the snapshot': inReplication(
+    '? Number(line.slice(1)) :',
+    '? Number(line.slice(1)) + 2 :',
+    /reads the snapshot/,
+  ),
+  'a PING not counted in the offset': inReplication(
+    'this.offset += size',
+    "if (name !== 'PING') this.offset += size",
+    /bytes of every command/,
+  ),
+  'a reply to the stream': inReplication(
+    'this.offset += size',
+    "this.offset += size; this.#socket.write('+OK\\r\\n')",
+    /not an array of strings/,
+  ),
+  'a single newline refused': inReplication(
+    "first.startsWith('-')",
+    "first === '' || first.startsWith('-')",
+    /reads the snapshot/,
+  ),
+  'no ACK without GETACK': inReplication(': this.#acknowledge())', ': null)', /REPLCONF ACK every second/),
 
   'ASKING that lasts': mistake(8, 'commands', 'client.isAsking =', 'client.isAsking ||=', /admits one command/),
   'ASK for every write': mistake(8, 'commands', 'args[0], isAsking', 'args.join(), isAsking', /still has.* SET/),
@@ -292,6 +547,14 @@ export const OTHER = {
   'a migration that never ends': without(8, 'cluster', 'this.migrating.delete(slot)', /ends a migration/),
   'an import that never ends': mistake(8, 'commands', 'importing.delete(', 'importing.has(', /ends an import/),
   'SETSLOT not saved': mistake(8, 'commands', 'cluster.save();\n      cluster.b', 'cluster.b', /survives a restart/),
+  'ASK in every slot': mistake(
+    8,
+    'commands',
+    'cluster.migrating.get(slot)',
+    '[...cluster.migrating.values()][0]',
+    /concerns one slot/,
+  ),
+  'the bus port in ASK': mistake(8, 'commands', 'target.port', 'target.busPort', /instead of "-ASK/),
 
   'replicated writes dropped': without(9, 'cluster', 'this.data.set(args[0], args[1])', /must lose nothing/),
 };

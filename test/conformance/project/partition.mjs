@@ -1,12 +1,13 @@
 /** Stage 11 passes correct nodes behind a wrapper, reports their lost writes, and leaves no suspended process. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { cpSync, existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, expectMatch, expectSame } from '../../support/checks.mjs';
 import { PROJECT, serverCommand } from '../../support/launcher.mjs';
 import { until } from '../../support/until.mjs';
 import { run, withTempDir } from '../cluster/nodes.mjs';
+import { seed } from './seed.mjs';
 
 const GRADER = [join(PROJECT, 'bin/sextet.js'), 'project', 'test', '--stage', '11'];
 const REFERENCE = [process.execPath, join(PROJECT, 'project/solution/node.mjs')];
@@ -54,12 +55,7 @@ export function passesWithLinkDelays(checks) {
   },`;
   return checks.check('the reference solution passes stage 11 with unequal link delays', () =>
     withTempDir(async (dir) => {
-      cpSync(join(PROJECT, 'project'), dir, { recursive: true });
-      const path = join(dir, 'solution/node.mjs');
-      const source = readFileSync(path, 'utf8');
-      expect(source.includes(from), `node.mjs must contain "${from}"`);
-      writeFileSync(path, source.replace(from, to));
-      const args = [...GRADER, '--', process.execPath, path];
+      const args = [...GRADER, '--', ...seed(dir, [['node', from, to]])];
       const { code, out, all } = await run(process.execPath, args, { limitMs: 300_000 });
       expect(code === 0, `exit code ${code}:\n${all}`);
       return out.split('\n')[0];

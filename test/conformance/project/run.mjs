@@ -5,7 +5,7 @@
  */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { cpSync, existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, expectMatch, expectSame } from '../../support/checks.mjs';
 import { callOnce } from '../../support/client.mjs';
@@ -16,9 +16,12 @@ import { run, withTempDir } from '../cluster/nodes.mjs';
 import { runSideBySide } from '../suites.mjs';
 import { OTHER, TYPICAL } from './mistakes.mjs';
 import { passesLastStage, starterParts, withRealClients } from './own-cluster.mjs';
-import { OWN_CLUSTER_OTHER, OWN_CLUSTER_TYPICAL } from './own-cluster-mistakes.mjs';
+import { OWN_CLUSTER_GATE, OWN_CLUSTER_OTHER, OWN_CLUSTER_TYPICAL } from './own-cluster-mistakes.mjs';
 import { interruptedPartition, passesPartition, passesWithLinkDelays } from './partition.mjs';
 import { PARTITION_OTHER, PARTITION_TYPICAL } from './partition-mistakes.mjs';
+import { checkRules } from './rules-check.mjs';
+import { editsOf, seed } from './seed.mjs';
+import { VARIANTS } from './variants.mjs';
 
 const SEXTET = join(PROJECT, 'bin/sextet.js');
 const REFERENCE = [process.execPath, join(PROJECT, 'project/solution/node.mjs')];
@@ -71,16 +74,20 @@ async function starters(checks) {
 }
 
 async function mistakes(checks, table) {
-  for (const [name, { stage, file, from, to, explanation }] of Object.entries(table))
+  for (const [name, { stage, explanation, ...edits }] of Object.entries(table))
     await checkInDir(checks, `${name}: fails stage ${stage}`, async (dir) => {
-      cpSync(join(PROJECT, 'project'), dir, { recursive: true });
-      const path = join(dir, 'solution', `${file}.mjs`);
-      const parts = readFileSync(path, 'utf8').split(from);
-      expect(parts.length === 2, `${file}.mjs must contain "${from}" once`);
-      writeFileSync(path, parts.join(to));
-      const command = [process.execPath, join(dir, 'solution/node.mjs')];
+      const command = seed(dir, editsOf(edits));
       return (await expectFailure(['--stage', String(stage)], command, stage, explanation)).found;
     });
+}
+
+async function variants(checks, stages) {
+  for (const [name, edits] of Object.entries(VARIANTS))
+    for (const stage of stages)
+      await checkInDir(checks, `a node that ${name} passes stage ${stage}`, async (dir) => {
+        const { code, out } = await sextet('project', 'test', '--stage', String(stage), '--', ...seed(dir, edits));
+        expect(code === 0, `exit code ${code}:\n${out}`);
+      });
 }
 
 async function expectEnded(pidFile) {
@@ -157,6 +164,9 @@ const SUITES = {
   redis8: server('redis8'),
   ours: server('ours'),
   starters,
+  rules: (checks) => checkRules(checks).then(() => mistakes(checks, OWN_CLUSTER_GATE)),
+  variants: (checks) => variants(checks, [10]),
+  'variants-other-stages': (checks) => variants(checks, [7, 9, 11]),
   mistakes: (checks) => mistakes(checks, TYPICAL),
   'other-mistakes': (checks) => mistakes(checks, OTHER),
   broken,

@@ -77,7 +77,8 @@ async function checkConflicts(session: Session): Promise<void> {
 
   session.expect(
     'The primary D has the same config epoch as your node. Your ID is smaller, so your node takes a new epoch.',
-    'If two primaries with equal epochs claim one slot, neither claim wins. D waits for the smaller ID to move.',
+    'If two primaries with equal epochs claim one slot, neither claim wins. D waits for the smaller ID to move. The ' +
+      "new epoch is above the highest current epoch that your node has seen, which D's lower one must not replace.",
   );
   await D.awaitHeader((own) => own.configEpoch > A.currentEpoch && own.currentEpoch === own.configEpoch);
   await D.settle();
@@ -131,8 +132,9 @@ async function checkWeakClaims(session: Session): Promise<void> {
   await A.settle();
   session.check(await node.lists(node, ({ configEpoch }) => configEpoch === node.configEpoch));
 
-  session.expect('The claim and the epochs of the stranger X have no effect.', 'X may belong to another cluster.');
+  session.expect('The claim, UPDATE and epochs of the stranger X have no effect.', 'X may belong to another cluster.');
   Object.assign(X, { slots: B.slots, currentEpoch: 99, configEpoch: 99 });
+  X.send('UPDATE', { kind: 'update', nodeId: C.id, configEpoch: 99, slots: B.slots });
   await mustChangeNoSlot(X, {});
   await A.awaitHeader(({ currentEpoch }) => currentEpoch === FIRST_EPOCH);
 
@@ -157,7 +159,7 @@ async function checkWeakClaims(session: Session): Promise<void> {
   await B.awaitHeader(({ currentEpoch }) => currentEpoch === 20);
   if (!(await node.isRealServer())) {
     await restart(node, Object.values(peers));
-    session.expect('The current epoch 20 survives a restart.', 'A node that forgets it could use an epoch twice.');
+    session.expect('The current epoch 20 survives a restart.', 'Save it and load it, or you could use an epoch twice.');
     await B.awaitHeader(({ currentEpoch }) => currentEpoch === 20);
   }
 
@@ -178,6 +180,16 @@ async function checkRoles(session: Session, node: NodeProcess, { A, B, C, C1, X 
     await session.eventually(() => listsSlots(node, peer));
   };
 
+  session.expect(
+    "An UPDATE raises A's config epoch to that of C, and names C's slots. They stay with C.",
+    'An UPDATE is a claim like any other, and wins a slot only with a higher epoch than that of its owner.',
+  );
+  A.configEpoch = C.configEpoch;
+  const slots = A.slots.map((byte, i) => byte | C.slots[i]!);
+  B.send('UPDATE', { kind: 'update', nodeId: A.id, configEpoch: A.configEpoch, slots });
+  await B.settle();
+  session.check(await listsSlots(node, C));
+
   session.expect("An UPDATE gives C's slots to C1, which is therefore a primary.", 'Your node has missed a failover.');
   Object.assign(C1, { primary: null, slots: C.slots, configEpoch: FIRST_EPOCH });
   B.send('UPDATE', { kind: 'update', nodeId: C1.id, configEpoch: FIRST_EPOCH, slots: C1.slots });
@@ -191,6 +203,10 @@ async function checkRoles(session: Session, node: NodeProcess, { A, B, C, C1, X 
     await A.ping();
     await awaitRole(A);
   }
+  await A.settle();
+  await restart(node, [A, B, C, C1, X]);
+  session.expect('After a restart, A is still a primary without slots.', "Save each change of a member's role.");
+  await awaitRole(A);
 
   session.expect(
     "X joins with MEET and an old claim to B's slots. It gets none.",

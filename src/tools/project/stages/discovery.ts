@@ -9,6 +9,9 @@ import { shorten } from '../trace.js';
 
 const SLOTS_ROW = '[first, last, ["ip", client port, "ID"]]';
 
+/** Not valid UTF-8, and not one line. */
+const BINARY_VALUE = Buffer.from('a\xff\r\n b', 'latin1');
+
 /** A reply as JSON, in which a message can show the difference between 7 and "7". */
 type Value = string | number | null | { error: string } | Value[];
 
@@ -45,6 +48,31 @@ export async function mustReturn(
   const value = await query(session, node, command, open);
   const found = `${shorten(command)} to ${node.name} got ${show(value)} instead of ${show(expected)}.`;
   session.check(value === expected || found);
+}
+
+export async function setBytes(session: Session, node: NodeProcess, key: string): Promise<void> {
+  session.expect(
+    'A value may have any bytes, such as 255 and a line break.',
+    'Read and write a string by its length in bytes, and do not decode it as UTF-8.',
+  );
+  await askBytes(session, node, 'SET', key, BINARY_VALUE);
+  await mustKeepBytes(session, node, key);
+}
+
+export async function mustKeepBytes(session: Session, node: NodeProcess, key: string): Promise<void> {
+  const reply = await askBytes(session, node, 'GET', key);
+  const found = Buffer.isBuffer(reply) ? `the bytes ${reply.toString('hex')}` : show(toValue(reply));
+  const expected = `the bytes ${BINARY_VALUE.toString('hex')}`;
+  session.check(found === expected || `GET ${key} got ${shorten(found)} instead of ${expected}.`);
+}
+
+async function askBytes(session: Session, node: NodeProcess, ...args: [string, string, ...Buffer[]]): Promise<Reply> {
+  const request = `${args[0]} ${args[1]}`;
+  const asked = (await connectTo(session, node)).ask(...args).then(
+    (reply) => ({ reply }),
+    (error: Error) => session.connectionLost(`${request} failed: ${error.message}.`),
+  );
+  return (await session.answer(request, asked)).reply;
 }
 
 /** A line may continue after a comma, as `db0:keys=1,expires=0` does. */

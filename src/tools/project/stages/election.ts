@@ -5,12 +5,12 @@ import { clearSlot, sameBitmap, setSlot } from '../../../slots/slot-set.js';
 import { FIRST_EPOCH, type Member, shareSlots } from '../member.js';
 import { NodeProcess } from '../node-process.js';
 import { awaitLinks, createPeers, type Peer, restart, startAmong } from '../peer.js';
-import { ReplicationSource } from '../replication-source.js';
+import { GETACK, ReplicationSource } from '../replication-source.js';
 import type { Session } from '../session.js';
 
 type Peers = Record<'A' | 'B' | 'C' | 'D' | 'E' | 'A1' | 'A2', Peer>;
 
-const NODE_TIMEOUT_MS = 1000;
+export const NODE_TIMEOUT_MS = 1000;
 const RETRY_MS = 4 * NODE_TIMEOUT_MS;
 const WAIT_MS = { min: 500, max: 1000, perRank: 1000 };
 const STALE_KEYS = 'A key that the new primary does not have would reappear after a failover.';
@@ -33,7 +33,7 @@ async function checkFailover(session: Session): Promise<void> {
     'Your node replicates A, puts its offset in replOffset, and redirects clients to A.',
     'A replica needs the data before its primary fails. The offsets show which replica has the most.',
   );
-  await source.replicate('SELECT 0', `SET ${key} caf\xe9`, 'PING', 'REPLCONF GETACK *');
+  await source.replicate('SELECT 0', `SET ${key} caf\xe9`, 'PING', GETACK);
   await session.eventually(async () => {
     const { replOffset } = (await A1.ping()).sender;
     return replOffset === source.offset || `Your replOffset is ${replOffset} instead of ${source.offset}.`;
@@ -183,16 +183,24 @@ async function checkRetry(session: Session): Promise<void> {
   setSlot(B.slots, slot);
   await B.awaitHeader((own) => hasPrimary(own, A) && hasClaim(own, A));
 
+  session.expect('A has refused PSYNC, and accepts it now.', 'A replica retries after an error.');
+  await source.awaitRefusal();
+  Object.assign(source, { isLoading: false, snapshot: 'cut short' });
+  await source.send();
+  await B.settle();
+  Object.assign(source, { isLoading: true, snapshot: 'whole' });
+  source.disconnect();
+
   session.expect(
-    'A refuses PSYNC and then fails. Your node has never synchronized, so it starts no election.',
-    "A replica without data would replace all of the shard's keys with nothing.",
+    'A fails before the end of its snapshot. Your node has never synchronized, so it starts no election.',
+    "A replica without the whole copy would replace all of the shard's keys with a few, or with none.",
   );
   await B.announceFailure(A);
   await mustNotAsk(session, B, FIRST_EPOCH);
 
   session.expect(
-    'A accepts PSYNC now. Your node synchronizes and asks for votes.',
-    'A replica retries after an error.',
+    'A sends its whole snapshot now. Your node synchronizes and asks for votes.',
+    'A replica retries after an error, also while its primary has the flag fail.',
   );
   const { key } = A.pickKey();
   const loadedAt = performance.now();
@@ -246,31 +254,54 @@ async function checkReplacedPrimary(session: Session): Promise<void> {
   const { key, slot } = node.pickKey();
 
   session.expect(
+    'Your replica A has your config epoch in its header. Your epoch stays.',
+    'Only primaries can collide.',
+  );
+  await A.settle();
+  await A.awaitHeader(({ configEpoch }) => configEpoch === node.configEpoch);
+
+  session.expect(
     'Your node is a primary. A claims all of your slots with a higher config epoch, and your node becomes its replica.',
     'This is how a primary learns that it has been replaced. As a replica, it can protect the shard again.',
   );
   await node.mustReply(`SET ${key} stale`, 'OK');
   await takeOver(A, node);
   await node.mustReply(`SET ${key} one`, `-MOVED ${slot} ${A.address}`);
-  await source.replicate();
+  await source.replicate(`SET ${key}new one`);
   await failOver(session, A, source, [B, C]);
   session.expect('Your node dropped its own keys when it was replaced.', STALE_KEYS);
   await node.mustReply(`GET ${key}`, '(nil)');
+  session.expect(
+    'Your node has the key that A sent before its replication connection closed.',
+    'A replica keeps its keys while it reconnects, because its primary may never return.',
+  );
+  await node.mustReply(`GET ${key}new`, 'one');
 
   await restart(node, [A, B, C]);
   session.expect('The winner is still a primary after a restart.', 'Other nodes rely on its claim.');
   await B.awaitHeader(
     (own) => hasPrimary(own, null) && own.configEpoch > A.configEpoch && sameBitmap(own.slots, A.slots),
   );
+
+  session.expect(
+    'An UPDATE from B gives all of your slots to A, and your node becomes its replica.',
+    'The claim in an UPDATE has the same effects as one in a heartbeat.',
+  );
+  B.send('UPDATE', { kind: 'update', nodeId: A.id, configEpoch: 200, slots: A.slots }, { currentEpoch: 200 });
+  await B.awaitHeader((own) => hasPrimary(own, A));
+  await B.settle();
+  await restart(node, [A, B, C]);
+  session.expect('Your node is still a replica of A after a restart.', 'Save the role, whatever has changed it.');
+  await B.awaitHeader((own) => hasPrimary(own, A));
 }
 
 /** The epoch is far above those of the node's own elections, however many a slow run has allowed. */
-function takeOver(winner: Peer, { slots }: Member): Promise<void> {
-  Object.assign(winner, { primary: null, slots, currentEpoch: 100, configEpoch: 100 });
+export function takeOver(winner: Peer, { slots }: Member, epoch = 100): Promise<void> {
+  Object.assign(winner, { primary: null, slots, currentEpoch: epoch, configEpoch: epoch });
   return winner.awaitHeader((own) => hasPrimary(own, winner));
 }
 
-async function failOver(
+export async function failOver(
   session: Session,
   primary: Peer,
   source: ReplicationSource,
@@ -278,7 +309,7 @@ async function failOver(
 ): Promise<void> {
   session.expect(
     `${primary.name} closes the replication connection and fails. Your node asks for votes, and wins with 2 of 3.`,
-    'A replica that has synchronized stays a candidate when its connection is lost.',
+    'A replica that has synchronized stays a candidate when its connection is lost. Two votes of three are a majority.',
   );
   primary.isSilent = source.isLoading = true;
   source.disconnect();
@@ -298,16 +329,21 @@ function requestedEpoch(voter: Peer): number {
   return voter.last('FAILOVER_AUTH_REQUEST')?.sender.currentEpoch ?? 0;
 }
 
-async function awaitRequest(session: Session, voter: Peer, aboveEpoch: number): Promise<number> {
+export async function awaitRequest(session: Session, voter: Peer, aboveEpoch: number): Promise<number> {
   const found = `${voter.name} received no FAILOVER_AUTH_REQUEST in a new epoch.`;
   await session.eventually(() => requestedEpoch(voter) > aboveEpoch || found, RETRY_MS + WAIT_MS.max);
   return requestedEpoch(voter);
 }
 
-async function mustNotAsk(session: Session, voter: Peer, aboveEpoch: number): Promise<void> {
+/** Waits for longer than a candidate would. */
+export async function asksForVotes(session: Session, voter: Peer, aboveEpoch: number): Promise<boolean> {
   await session.pause(WAIT_MS.min + WAIT_MS.max);
   await voter.settle();
-  session.check(requestedEpoch(voter) <= aboveEpoch || 'Your node asked for votes.');
+  return requestedEpoch(voter) > aboveEpoch;
+}
+
+export async function mustNotAsk(session: Session, voter: Peer, aboveEpoch: number): Promise<void> {
+  session.check(!(await asksForVotes(session, voter, aboveEpoch)) || 'Your node asked for votes.');
 }
 
 async function mustNotWin(session: Session, voter: Peer, epoch: number): Promise<void> {

@@ -32,7 +32,8 @@ async function checkReports(session: Session): Promise<void> {
 
   session.expect(
     'C stops answering. After the node timeout, your gossip flags C as PFAIL, but not as FAIL.',
-    'One node cannot tell a dead peer from a broken link. It shares its suspicion and waits for the others.',
+    'One node cannot tell a dead peer from a broken link. It shares its suspicion and waits for the others. The ' +
+      '--cluster-node-timeout runs from the oldest unanswered PING.',
   );
   const answeringAt = performance.now();
   await C.settle();
@@ -79,7 +80,7 @@ async function checkReports(session: Session): Promise<void> {
   await A.ping(report);
   await mustNotFail();
   await checkAgreement(session, node, { A, B, C, A1 }, reportedAt);
-  await checkMinority(session, node, [B, C]);
+  await checkMinority(session, node, [B, C], A);
 }
 
 async function checkAgreement(
@@ -90,7 +91,8 @@ async function checkAgreement(
 ): Promise<void> {
   session.expect(
     "A's report is still valid, and B has already flagged C as FAIL. That is 3 of 4, so your node broadcasts FAIL.",
-    'No replica can replace C until the voters know that it has failed.',
+    'No replica can replace C until the voters know that it has failed. Your own suspicion counts, and so does an ' +
+      'entry with either flag, for two node timeouts since it was last repeated. Every member gets the FAIL.',
   );
   await session.pause(NODE_TIMEOUT_MS);
   const agreedAt = performance.now();
@@ -108,6 +110,8 @@ async function checkAgreement(
   session.expect('C has the flag fail instead of pfail.', 'With pfail, your node would broadcast FAIL again.');
   await A.settle();
   session.check(await listsFlag(node, C, 'fail'));
+  session.expect('Your gossip still flags C.', 'An entry with neither flag would withdraw your report.');
+  await awaitSuspicion(session, A, C, true);
 
   session.expect(
     'C closes its old links and answers again. Your node reconnects, and clears FAIL once it is two node timeouts old.',
@@ -121,14 +125,19 @@ async function checkAgreement(
 }
 
 function awaitSuspicion(session: Session, observer: Peer, subject: Peer, isSuspected: boolean): Promise<void> {
-  const found = `No PONG had an entry about ${subject.name} ${isSuspected ? 'with PFAIL' : 'without PFAIL and FAIL'}.`;
+  const found = `No PONG had an entry about ${subject.name} ${isSuspected ? 'with PFAIL or FAIL' : 'without PFAIL and FAIL'}.`;
   return session.eventually(async () => {
     const entry = await observer.gossipAbout(subject);
     return (entry !== undefined && ((entry.flags & FAILING) !== 0) === isSuspected) || found;
   }, 3 * NODE_TIMEOUT_MS);
 }
 
-async function checkMinority(session: Session, node: NodeProcess, unreachable: readonly Peer[]): Promise<void> {
+async function checkMinority(
+  session: Session,
+  node: NodeProcess,
+  unreachable: readonly Peer[],
+  A: Peer,
+): Promise<void> {
   const write = `SET ${node.pickKey().key} one`;
   await node.mustReply(write, 'OK');
   session.expect(
@@ -140,6 +149,9 @@ async function checkMinority(session: Session, node: NodeProcess, unreachable: r
     async () => (await node.ask(write)).startsWith('-CLUSTERDOWN') || 'SET did not get CLUSTERDOWN.',
     2 * NODE_TIMEOUT_MS,
   );
+  session.expect("A key in A's slots gets CLUSTERDOWN too.", 'Without a majority, your slot map may be out of date.');
+  const reply = await node.ask(`SET ${A.pickKey().key} one`);
+  session.check(reply.startsWith('-CLUSTERDOWN') || 'SET did not get CLUSTERDOWN.');
 
   session.expect('B and C answer again, so SET works.', 'One PONG answers all earlier PINGs and clears PFAIL.');
   for (const peer of unreachable) peer.isSilent = false;

@@ -53,7 +53,8 @@ export async function finaleStage(session: Session): Promise<void> {
     const shard = shards.find(({ owner }) => owner === victim);
     session.expect(
       `${victim.name} is killed. One of its replicas takes over, any other follows the winner, and all nodes agree.`,
-      'The winner needs both remaining primaries. A refused connection counts as silence; a split vote needs a retry.',
+      'The grader sees only the result, so a candidate or a voter of yours can be at fault. The winner needs both ' +
+        'remaining primaries. A refused connection counts as silence; a split vote needs a retry.',
     );
     session.check(shard !== undefined || `${victim.name} was replaced while it was running.`);
     // Replication is asynchronous, so even a correct cluster may lose a write that no replica has acknowledged.
@@ -67,7 +68,8 @@ export async function finaleStage(session: Session): Promise<void> {
 
   session.expect(
     'Each acknowledged write is on the owner of its slot, and all other nodes redirect there.',
-    'The replicas had every write before each kill, so the failovers must lose nothing.',
+    'The replicas had acknowledged every write before each kill, so the failovers must lose nothing. A replica must ' +
+      'apply each SET, and keep its keys when it reconnects and when it wins.',
   );
   for (const shard of shards) await shard.verify();
 }

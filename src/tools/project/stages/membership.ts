@@ -66,25 +66,44 @@ async function checkMeeting(session: Session, usedIds: Set<string>): Promise<voi
 
   session.expect(
     "After A's MEET, your node opens its own link to A's bus port and sends a PING.",
-    'Each node watches every other member over a link of its own.',
+    'A MEET makes its sender a member, and each node watches every other member over a link of its own.',
   );
   await A.awaitHeartbeats();
+  session.expect('A PING from A still gets its PONG on the same link.', 'The sender waits for it there.');
+  await A.ping();
+  session.expect(
+    `CLUSTER NODES lists A at ${A.address}.`,
+    'The header has no IP address, so take that of the link. Redirects and gossip pass it on.',
+  );
+  await session.eventually(async () => {
+    const isListed = (await node.ask('CLUSTER NODES')).includes(`${A.id} ${A.address}@${A.busPort}`);
+    return isListed || 'No line has that address after the ID of A.';
+  });
 
   session.expect(
     'B, which is not a member yet, sends a PING in two pieces and gets a PONG.',
     'TCP is a stream. One read can return part of a packet or several packets, so split it by totalLength.',
   );
   await B.pingInPieces();
+  session.expect(
+    'B sends a packet of another type, and two PINGs with an extension. Each PING gets a PONG.',
+    'Real servers send both. Skip what you do not know, up to totalLength.',
+  );
+  B.send('PUBLISH', { kind: 'publish', channel: Buffer.from('news'), message: Buffer.from('hello') });
+  for (let i = 0; i < 2; i++) await B.ping([], 'PING', [{ kind: 'hostname', hostname: 'b' }]);
   B.reset();
 
   session.expect(
-    "CLUSTER MEET with B's client address sends a MEET to B's bus port.",
+    "CLUSTER MEET with B's client address replies OK, and sends a MEET to B's bus port.",
     'B would answer a PING too, but only a MEET makes it accept a new member.',
   );
   await node.mustReply(`CLUSTER MEET ${LOCALHOST} ${B.port}`, 'OK');
   await B.awaitPacket('MEET');
 
-  session.expect('Your node keeps sending PINGs to A and B.', 'Heartbeats spread every change and reveal failures.');
+  session.expect(
+    'Your node keeps sending PINGs to A and B.',
+    'The PONG to your MEET has made B a member. Heartbeats spread every change and reveal failures.',
+  );
   for (const peer of [A, B]) await peer.awaitHeartbeats(2);
 
   session.expect('A closes its links, and your node connects again.', 'Otherwise a restarted member looks dead.');
@@ -172,4 +191,6 @@ async function checkEntries(
     await peer.awaitHeartbeats();
     session.check(await node.lists(peer, ({ flags }) => !flags.some((flag) => flag.startsWith('fail'))));
   }
+  await restart(node, Object.values(peers));
+  await awaitLinks(session, [E, F]);
 }

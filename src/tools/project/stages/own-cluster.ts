@@ -8,7 +8,9 @@ import type { NodeLine } from '../../../client/cluster-nodes.js';
 import { formatRanges, rangesIn, setRange } from '../../../slots/slot-set.js';
 import { LOCALHOST } from '../../up/ports.js';
 import { NodeProcess } from '../node-process.js';
+import { ReplicaClient } from '../replica-client.js';
 import type { Finding, Session } from '../session.js';
+import { checkCopies } from './copy.js';
 import { checkClientSession, checkEmpty, connectTo, hasLine, mapsSlots, mustReturn, query } from './discovery.js';
 
 export const NODE_TIMEOUT_MS = 3000;
@@ -18,6 +20,9 @@ const KEYS_PER_ROUND = 10;
 const WAIT_MS = 400;
 /** Without these, a real server would lose its keys in a kill. */
 const PERSISTENCE = ['--appendonly', 'yes', '--appendfsync', 'no'];
+export const WHY_UNCONFIRMED =
+  'The grader sees only the result, so either side can be at fault. The primary must answer REPLCONF and PSYNC, and ' +
+  'send one stream to all replicas. The replica must connect and send REPLCONF ACK. Both must count the same bytes.';
 
 type SixNodes = [NodeProcess, NodeProcess, NodeProcess, NodeProcess, NodeProcess, NodeProcess];
 
@@ -32,58 +37,56 @@ function createNodes(session: Session): SixNodes {
   return [A, B, C, A1, B1, C1];
 }
 
-/** Forms the cluster of this stage for a later one. */
 export async function formCluster(session: Session): Promise<SixNodes> {
   const nodes = createNodes(session);
   for (const node of nodes) await startEmpty(session, node);
   for (const node of nodes.slice(0, 3)) await addSlots(session, node);
-  await join(session, nodes);
-  return nodes;
-}
-
-async function join(session: Session, nodes: SixNodes): Promise<void> {
   const [A, B, C, A1, B1, C1] = nodes;
   await meet(session, nodes);
   [A1.primary, B1.primary, C1.primary] = [A, B, C];
   for (const node of [A1, B1, C1]) await node.mustReply(`CLUSTER REPLICATE ${node.primary!.id}`, 'OK');
   await awaitAgreement(session, nodes);
+  return nodes;
 }
 
-export async function ownClusterStage(session: Session): Promise<void> {
-  const nodes = createNodes(session);
-  const [A, B, C, A1] = nodes;
+/** The checks of a single node come first, because they can tell which side of replication is at fault. */
+export function ownClusterStage(session: Session): Promise<void> {
+  return session.runClusters(checkCommands, checkCopies, checkFailovers);
+}
+
+async function checkCommands(session: Session): Promise<void> {
+  const [A, B] = createNodes(session);
   await startEmpty(session, A);
   await checkClientSession(session, A);
   await addSlots(session, A);
   await checkSlotsKept(session, A, B);
-  for (const node of nodes.slice(1)) await startEmpty(session, node);
-  for (const node of [B, C]) await addSlots(session, node);
-  await join(session, nodes);
-  await checkWait(session, B);
+}
 
+async function checkFailovers(session: Session): Promise<void> {
+  const nodes = await formCluster(session);
+  const [A, B, C, A1] = nodes;
   const shard = new Shard(session, A);
   const shards = [shard, new Shard(session, B), new Shard(session, C)];
+  await checkWait(session, shards[1]!);
   for (const each of shards) await each.writeConfirmed();
   await shard.checkKeyCount();
 
   await failOver(session, nodes, shard, A1);
-  session.expect(
-    'A1 has every write that WAIT confirmed.',
-    'A primary must send each SET to its replicas, also if its client has spelled it "set".',
-  );
+  session.expect('A1 has every write that WAIT confirmed.', whyKeyDiffers('A', 'A1'));
   await shard.verify();
   await shard.write();
 
   await A.start();
-  session.expect('A returns, and becomes a replica of A1.', 'The claim of A1 takes the last slot of A (stage 7).');
+  session.expect(
+    'A returns, and becomes a replica of A1.',
+    'The claim of A1 takes the last slot of A (stage 7). A1 must send that claim, A must follow it, and ' +
+      'the others must take the role of A from its heartbeats.',
+  );
   A.primary = A1;
   await awaitAgreement(session, nodes);
   await shard.writeConfirmed();
   await failOver(session, nodes, shard, A);
-  session.expect(
-    'A has every confirmed write, including those from before its return.',
-    'A new replica drops its keys, so PSYNC must send it all keys. A later SET must replace the value there too.',
-  );
+  session.expect('A has every confirmed write, including those from before its return.', whyKeyDiffers('A1', 'A'));
   await shard.verify();
   await shard.write();
 
@@ -93,7 +96,9 @@ export async function ownClusterStage(session: Session): Promise<void> {
     'A is killed and returns before any replica replaces it. It still has its keys.',
     'A still owns its slots. It must have saved each SET or "set", whether a client or its former primary sent it.',
   );
-  for (const each of shards) await each.verify();
+  await shard.verify();
+  session.expect('B and C still have their keys.', 'Their shards had no failover.');
+  for (const each of shards.slice(1)) await each.verify();
 
   session.expect('With B and C killed, CLUSTER INFO has the state fail.', 'One of three voters is not a majority.');
   await Promise.all([B.kill(), C.kill()]);
@@ -143,7 +148,8 @@ async function meet(session: Session, nodes: readonly NodeProcess[]): Promise<vo
   const expectAgreement = () =>
     session.expect(
       'Five nodes meet A, and three become replicas. CLUSTER NODES, SLOTS and INFO show that on every node.',
-      'redis-cli waits until all nodes agree, and a client may ask any of them where the slots are.',
+      'redis-cli waits until all nodes agree, and a client may ask any of them where the slots are. The node that ' +
+        'Found names may format its reply wrongly, or may have missed or not been sent a heartbeat (stages 2 to 4).',
     );
   expectAgreement();
   // redis-cli ignores the reply. Without this command, the rule for equal config epochs separates the nodes.
@@ -182,37 +188,29 @@ async function awaitAgreement(session: Session, live: readonly NodeProcess[]): P
   }
 }
 
-/** The grader joins as a second replica, which acknowledges the start of the stream and nothing after it. */
-async function checkWait(session: Session, primary: NodeProcess): Promise<void> {
+/** The grader joins as a second replica, which acknowledges all but the last byte of a write. */
+async function checkWait(session: Session, shard: Shard): Promise<void> {
+  const primary = shard.owner;
+  await shard.write();
+  const replica = await ReplicaClient.connect(session, primary);
   session.expect(
-    'REPLCONF gets OK. PSYNC gets +FULLRESYNC, an RDB snapshot, and then each SET.',
-    'These are the bytes that every replica expects. PROJECT-FORMATS.md lists them.',
+    'The stream has each SET of a client, with the same bytes.',
+    'The grader is the replica here, so the primary is at fault.',
   );
-  const [replica, client] = [await connectTo(session, primary), await connectTo(session, primary)];
-  await mustReturn(session, primary, 'REPLCONF listening-port 0', 'OK', replica);
-  let stream = '';
-  const receives = (pattern: RegExp, what: string) =>
-    session.eventually(
-      () => pattern.test(stream) || `PSYNC got ${JSON.stringify(stream.slice(0, 90))}, and no ${what}.`,
-    );
-  replica.detach();
-  replica.send(['PSYNC', '?', '-1']);
-  const readAll = async () => {
-    while (stream.length < 1e6) stream += (await replica.read()).toString('latin1');
-  };
-  readAll().catch(() => {}); // `receives` reports what is missing
-  const header = /^\n*\+FULLRESYNC [0-9a-f]{40} (\d+)\r\n+\$\d+\r\n(REDIS|VALKEY)/;
-  await receives(header, 'valid start of a snapshot');
-  replica.send(['REPLCONF', 'ACK', header.exec(stream)![1]!]);
+  const client = await connectTo(session, primary);
   await mustReturn(session, primary, `SET ${primary.pickKey().key} café`, 'OK', client);
-  await receives(/\$5\r\ncaf\xc3\xa9\r\n/, 'later SET with the five bytes of "café"');
+  const value = '$5\r\ncaf\xc3\xa9\r\n';
+  await replica.receives(() => replica.received.includes(value), 'later SET with the five bytes of "café"');
+  replica.acknowledge(replica.received.indexOf(value) + value.length - 1);
 
-  session.expect(
-    'One of two replicas acknowledges a SET. WAIT 1 returns 1, and WAIT 2 returns 1 after its timeout.',
-    'A replica counts only when its REPLCONF ACK has reached the offset of the write. A timeout of 0 means no limit.',
-  );
+  session.expect(`The replica of ${primary.name} acknowledges a SET, and WAIT 1 returns 1.`, WHY_UNCONFIRMED);
   const isConfirmed = async () => (await query(session, primary, `WAIT 1 ${WAIT_MS}`, client)) !== 0;
   await session.eventually(async () => (await isConfirmed()) || 'WAIT 1 still returns 0.', NODE_TIMEOUT_MS);
+  session.expect(
+    'A second replica lacks the last byte of that SET. WAIT 1 returns 1, and WAIT 2 returns 1 after its timeout.',
+    'A replica counts only when its REPLCONF ACK has reached the end of the write, and the offset counts every byte ' +
+      'of the stream, including a copy. WAIT waits for enough replicas or its timeout, and 0 means no limit.',
+  );
   await mustReturn(session, primary, 'WAIT 1 0', 1, client);
   const startedAt = performance.now();
   await mustReturn(session, primary, `WAIT 2 ${WAIT_MS}`, 1, client);
@@ -223,7 +221,16 @@ async function checkWait(session: Session, primary: NodeProcess): Promise<void> 
   await session.pause(WAIT_MS);
   await query(session, primary, 'PING');
   session.check(!hasReturned || 'WAIT 2 0 returned without a second acknowledgement.');
-  replica.close();
+  replica.connection.close();
+}
+
+/** The grader does not see the connection between two of the student's nodes. */
+export function whyKeyDiffers(primary: string, replica: string): string {
+  return (
+    `The grader sees only the result, so either side can be at fault. As the primary, ${primary} must send all keys ` +
+    `and each later SET, however it is spelled, and confirm only acknowledged writes. As the replica, ${replica} must ` +
+    'apply them, and keep its keys when it reconnects and when it wins.'
+  );
 }
 
 async function failOver(
@@ -235,7 +242,9 @@ async function failOver(
   const victim = shard.owner;
   session.expect(
     `${victim.name} is killed. ${replica.name} takes over. CLUSTER NODES and SLOTS show that on every node.`,
-    'Clients find the new primary with CLUSTER SLOTS. The election follows the rules of stages 5 to 7.',
+    `The grader sees only the result, so any side can be at fault. The voters must flag ${victim.name} and vote, and ` +
+      `${replica.name} must have synchronized, ask and win (stages 5 to 7). Every node must then apply its claim, also ` +
+      'to CLUSTER SLOTS, where clients find the new primary.',
   );
   await victim.kill();
   [replica.slots, victim.slots] = [victim.slots, replica.slots];
@@ -271,10 +280,7 @@ export class Shard {
   async writeConfirmed(): Promise<void> {
     const { session, owner } = this;
     await this.write();
-    session.expect(
-      `The replica of ${owner.name} synchronizes, and WAIT confirms the writes.`,
-      'The primary must answer REPLCONF and PSYNC, and count the bytes of its stream as the replica does.',
-    );
+    session.expect(`The replica of ${owner.name} synchronizes, and WAIT confirms the writes.`, WHY_UNCONFIRMED);
     await this.awaitConfirmation();
   }
 

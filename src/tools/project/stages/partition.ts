@@ -14,7 +14,15 @@ import { type Finding, type Session, StageFailure } from '../session.js';
 import { SplitNetwork, type Views } from '../split-network.js';
 import { shorten } from '../trace.js';
 import { connectTo, hasLine, query } from './discovery.js';
-import { FAILOVER_MS, formCluster, matchesView, NODE_TIMEOUT_MS, Shard } from './own-cluster.js';
+import {
+  FAILOVER_MS,
+  formCluster,
+  matchesView,
+  NODE_TIMEOUT_MS,
+  Shard,
+  WHY_UNCONFIRMED,
+  whyKeyDiffers,
+} from './own-cluster.js';
 
 /** A replica that needs no majority has promoted itself by then: a late PING, a node timeout and its wait. */
 const MINORITY_TURN_MS = 2 * NODE_TIMEOUT_MS + 500;
@@ -150,11 +158,12 @@ class Partitions {
     network.heal();
     session.expect(
       `${replica.name} reads a late FAIL about ${owner.name}, which has recovered. It gets no votes, and stays a replica.`,
-      'A voter stays silent unless it has flagged the primary fail itself (stage 6). Otherwise a replica that was cut ' +
-        'off replaces a healthy primary, and may lack its latest writes.',
+      'Either side can be at fault. A voter stays silent unless it has flagged the primary fail itself (stage 6), and ' +
+        'a candidate needs a majority of votes (stage 7). Otherwise a replica that was cut off replaces a healthy primary.',
       STAGE.voting,
     );
     await network.throughout(SETTLE_MS, (views) => isStillReplica(replica, views));
+    session.expect(`${owner.name} still has its keys.`, 'It has remained the primary.');
     await shard.verify();
   }
 
@@ -209,7 +218,7 @@ class Partitions {
       session.expect(
         `The replica of ${primary.name} is cut off, so WAIT 1 returns 0 after a new SET.`,
         'A client relies on a confirmed write surviving a failover. Count only the replicas whose REPLCONF ACK has ' +
-          'reached the end of that write (stage 10).',
+          'reached the end of that write (stage 10). The replica is at fault if it acknowledges more than it has received.',
         STAGE.ownCluster,
       );
       session.check(await primary.replies(`WAIT 1 ${WAIT_MS}`, '0'));
@@ -287,8 +296,9 @@ class Partitions {
     const winner = this.replicaOf(old);
     session.expect(
       `The majority elects ${winner.name}, and each of its nodes gives ${winner.name} the slots of ${old.name}.`,
-      'Two of three voters are enough for FAIL and for an election, and replicas do not count. A link that stays open ' +
-        "is no sign of life. The winner's claim needs the election's epoch to beat the old one (stages 5 to 7).",
+      'The voters, the candidate or the node that Found names can be at fault. Two of three voters are enough for FAIL ' +
+        "and for an election, and replicas do not count. A link that stays open is no sign of life. The winner's claim " +
+        "needs the election's epoch to beat the old one (stages 5 to 7).",
     );
     await network.eventually((views) => this.allGiveSlotTo(winner, views), FAILOVER_MS);
     // A heartbeat that the winner sent as a replica may arrive on the other link after its claim, and takes its slots
@@ -296,13 +306,14 @@ class Partitions {
     await network.throughout(DRAIN_MS, () => true);
     await network.eventually((views) => this.allGiveSlotTo(winner, views), NODE_TIMEOUT_MS);
     shard.handOver(winner);
-    session.expect(
-      `${winner.name} serves its slots, and has every write that WAIT confirmed and none that was lost.`,
-      'A node that becomes a replica must drop its keys and copy those of its new primary (stage 7). A winner keeps ' +
-        'its keys, and serves them while a majority of the voters is reachable.',
-    );
+    session.expect(`${winner.name} serves its slots.`, 'A majority of the voters is free of pfail and fail (stage 5).');
     const missing = await shard.resolve(unconfirmed);
+    session.expect(
+      `${winner.name} has no write that was lost.`,
+      'A node that becomes a replica must drop its keys and copy those of its new primary (stage 7).',
+    );
     await this.checkStillLost();
+    session.expect(`${winner.name} has every write that WAIT confirmed.`, whyKeyDiffers(old.name, winner.name));
     await shard.verify();
     await shard.write();
     network.note(`${winner.name} accepts writes.`);
@@ -348,7 +359,8 @@ class Partitions {
     const verify = async () => {
       session.expect(
         `Every confirmed write is still there, and nothing from ${old.name} has changed the keys of ${owner.name}.`,
-        'A winner closes its replication (stage 7). Otherwise the late writes of its former primary replace newer ones.',
+        'A winner closes its replication (stage 7). Otherwise the late writes of its former primary replace newer ' +
+          'ones. If another shard has failed over, its former primary or its winner may have lost the key.',
       );
       await this.checkStillLost();
       for (const each of shards) await each.verify();
@@ -356,7 +368,8 @@ class Partitions {
     await verify();
     session.expect(
       `${old.name} copies the keys of ${owner.name}, and WAIT confirms them.`,
-      'A primary that loses its last slot starts to replicate the claimant, as with CLUSTER REPLICATE (stage 7).',
+      'A primary that loses its last slot starts to replicate the claimant, as with CLUSTER REPLICATE (stage 7). ' +
+        WHY_UNCONFIRMED,
     );
     await shard.awaitConfirmation();
     network.note(`WAIT confirms the writes of ${owner.name}.`);

@@ -5,6 +5,7 @@ import { FIRST_EPOCH, type Member, shareSlots } from '../member.js';
 import { NodeProcess } from '../node-process.js';
 import { createPeers, type Peer, restart } from '../peer.js';
 import type { Session } from '../session.js';
+import { setBytes } from './discovery.js';
 
 export function slotsStage(session: Session): Promise<void> {
   return session.runClusters(checkRedirects, checkUnownedSlot);
@@ -25,6 +26,7 @@ async function checkRedirects(session: Session): Promise<void> {
     'Clients and nodes compute the slot independently. If they disagree, a key is stored where nobody looks for it.',
   );
   await checkSlots('123456789', 'foo', 'caf\xe9');
+  session.expect('CLUSTER KEYSLOT returns an integer.', 'Clients read a reply by its type.');
   session.check(typeof (await node.call('CLUSTER KEYSLOT foo')) === 'number' || 'The reply is not an integer.');
   session.expect(
     'If there is text between the first { and the next }, only that text is hashed.',
@@ -32,11 +34,16 @@ async function checkRedirects(session: Session): Promise<void> {
   );
   await checkSlots('{user1}.name', 'a{b}{c}', 'a{}{b}', 'a{{b}}', 'a}b{c}', 'a{b');
 
-  session.expect('Your node serves GET and SET in the slots that nodes.conf gives it.', 'No other node serves them.');
+  session.expect(
+    'Your node serves GET and SET in the slots that nodes.conf gives it. A missing key is null.',
+    'Load the slots at the start, because no other node serves them. Null differs from an empty value.',
+  );
   const mine = node.pickKey().key;
   await node.mustReply(`GET ${mine}`, '(nil)');
   await node.mustReply(`SET ${mine} one`, 'OK');
+  session.expect('A second client reads that value.', 'A node serves several connections at once, with the same keys.');
   await node.mustReply(`GET ${mine}`, 'one', 'client 2');
+  await setBytes(session, node, `${mine}bytes`);
   session.expect('Command names ignore case.', 'Many clients send them in lowercase.');
   await node.mustReply(`get ${mine}`, 'one');
   await node.mustReply(`Set ${mine} one`, 'OK');
@@ -89,6 +96,9 @@ export async function askStage(session: Session): Promise<void> {
   await node.mustReply(`SET ${leaving.key}old two`, 'OK');
   for (const command of [`GET ${leaving.key}new`, `SET ${leaving.key}new two`])
     await node.mustReply(command, `-ASK ${leaving.slot} ${A.address}`);
+  session.expect('Your node serves its other slots as before.', 'A migration concerns one slot.');
+  const staying = node.pickKey();
+  if (staying.slot !== leaving.slot) await node.mustReply(`GET ${staying.key}`, '(nil)');
 
   session.expect(
     'While your node imports a slot from B, a command without ASKING gets MOVED to B.',

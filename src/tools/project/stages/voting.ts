@@ -15,7 +15,7 @@ export function votingStage(session: Session): Promise<void> {
 
 async function checkRequests(session: Session): Promise<void> {
   const node = new NodeProcess(session);
-  const { A, B, C, A1, A2, B1, C1 } = createPeers(session, node, 'A', 'B', 'C', 'A1', 'A2', 'B1', 'C1');
+  const { A, B, C, A1, A2, B1, C1, X } = createPeers(session, node, 'A', 'B', 'C', 'A1', 'A2', 'B1', 'C1', 'X');
   const peers = [A, B, C, A1, A2, B1, C1];
   shareSlots(node, A, B, C);
   A.isSilent = B.isSilent = true;
@@ -44,7 +44,7 @@ async function checkRequests(session: Session): Promise<void> {
   await awaitLinks(session, peers);
   session.expect(
     'Your node voted for A1 in epoch 12 before it was killed. After the restart, A2 gets no vote in that epoch.',
-    'A forgotten vote lets two replicas win one election. Save lastVoteEpoch before you send the vote.',
+    'A forgotten vote lets two replicas win one election. Save lastVoteEpoch before you send the vote, and load it.',
   );
   await C.announceFailure(A, B);
   await mustRefuse(session, A2, { currentEpoch: 12 });
@@ -68,8 +68,15 @@ async function checkRequests(session: Session): Promise<void> {
   setSlot(slots, C.pickKey().slot);
   await mustRefuse(session, B1, { currentEpoch: 17, slots });
 
+  session.expect("The stranger X calls itself B's replica, and gets no vote.", 'X may belong to another cluster.');
+  X.primary = B;
+  await mustRefuse(session, X, { currentEpoch: 17 });
+
   session.expect('B1 sends a valid request in epoch 17, and gets the vote.', 'Each new epoch brings a new vote.');
   await mustGrant(session, B1, 17);
+
+  session.expect('C1 gets no vote, because its primary C has not failed.', "Only the sender's own primary matters.");
+  await mustRefuse(session, C1, { currentEpoch: 18 });
 
   session.expect('C fails too, and C1 gets a vote in epoch 18.', 'The pause between votes applies to each primary.');
   await B1.announceFailure(C);
@@ -132,5 +139,6 @@ async function mustGrant(session: Session, candidate: Peer, currentEpoch: number
   // The request is repeated, because Valkey does not vote in its first two seconds.
   await session.eventually(() => requestVote(candidate, currentEpoch));
   const found = candidate.last('FAILOVER_AUTH_ACK')!.sender.currentEpoch;
+  session.expect('A vote has the epoch of the election.', 'Raise your current epoch before you apply any other rule.');
   session.check(found === currentEpoch || `The vote has currentEpoch ${found} instead of ${currentEpoch}.`);
 }
