@@ -12,7 +12,8 @@
  *
  * Only this file changes these fields of the state:
  *
- *   imported      set when an import ends; cleared when its period ends, or when the slot is handed off atomically
+ *   imported      set when an import ends; cleared when its period ends, when the slot is handed off atomically, or
+ *                 when the source becomes our replica
  *   heldUpdates   set in the first second after a restart; cleared when they are processed, or by a demotion
  */
 
@@ -33,6 +34,11 @@ export function recordImport(state: ClusterState, slot: number, sourceId: NodeId
  */
 export function forgetImports(state: ClusterState, ranges: readonly SlotRange[]): void {
   for (const { from, to } of ranges) for (let slot = from; slot <= to; slot++) state.imported.delete(slot);
+}
+
+/** A source that has become our replica claims the slots again only when it has replaced us. */
+export function forgetImportsFrom(state: ClusterState, source: Node): void {
+  for (const [slot, { sourceId }] of state.imported) if (sourceId === source.id) state.imported.delete(slot);
 }
 
 /** Returns true if we have just imported `slot` from `source` and are not migrating it back. */

@@ -11,6 +11,7 @@ import { forgetUnclaimedImports } from '../lost-slots.js';
 import type { Node, NodeId } from '../node-table.js';
 import { NEVER } from '../node-table.js';
 import { forgetHeldUpdates } from '../recent-imports.js';
+import { forgetImportsFrom } from '../recent-imports.js';
 import type { StepContext } from '../step.js';
 
 /** Records that a node is now a primary. */
@@ -79,6 +80,7 @@ export function onRoleChange(state: ClusterState, sender: Node, primaryId: NodeI
   const primary = state.table.get(primaryId);
   if (!primary || primary === sender || sender.primaryId === primaryId) return;
   state.table.setPrimaryOf(sender, primary);
+  if (primary === state.me) forgetImportsFrom(state, sender);
   ctx.save('a replica changed its primary');
 }
 

@@ -225,6 +225,18 @@ test('a late claim from the source does not take back a slot that was just impor
   for (const port of PRIMARIES) expect(ownerAt(sim, port, 7)).toBe(idOf(7002));
 });
 
+test('a source that has become the replica of its target can replace it at once', () => {
+  const sim = threePrimaries(1);
+  accept(sim.admin(7001, { name: 'DELSLOTS', slots: [...sim.cluster(7001).slots.slotsOf(idOf(7001))].slice(1) }));
+  startMove(sim, 0, 7001, 7002);
+  assign(sim, 7002, 0, 7002);
+  assign(sim, 7001, 0, 7002);
+  expect(sim.runUntil(() => sim.cluster(7002).node(idOf(7001))!.role === 'replica', NODE_TIMEOUT)).toBe(true);
+  accept(sim.admin(7001, { name: 'FAILOVER', how: 'takeover' }));
+  sim.run(100);
+  expect(ownerAt(sim, 7002, 0)).toBe(idOf(7001));
+});
+
 test('a migration source with a higher config epoch keeps the slot if it never receives SETSLOT NODE', () => {
   const sim = lateClaim();
   sim.run(3 * NODE_TIMEOUT);
