@@ -81,7 +81,8 @@ export class Cluster {
     const ctx = contextAt(clocks);
     detectStall(this.state, ctx);
     this.dispatch(event, ctx);
-    if (this.state.healthIsStale) updateHealth(this.state, ctx);
+    const isInterim = event.kind === 'AdminCommand' && event.isInterim === true;
+    if (this.state.healthIsStale && !isInterim) updateHealth(this.state, ctx);
     const effects = ctx.effects(() => snapshot(this.state, ctx), mayDefer);
     if (!this.state.profile.shardIds) return effects;
     for (const effect of effects)

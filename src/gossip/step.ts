@@ -49,7 +49,7 @@ export type Event =
   | { kind: 'ReceivedMalformed'; link: LinkId; malformed: Malformed }
   | { kind: 'Discarded'; type: MessageName; byteCount: number } // a malformed or filtered packet, to be counted
   | { kind: 'ResetStatistics' } // CONFIG RESETSTAT
-  | { kind: 'AdminCommand'; command: AdminCommand }
+  | { kind: 'AdminCommand'; command: AdminCommand; isInterim?: true } // interim: the next step updates the health
   | { kind: 'Configured'; options: ClusterOptions } // CONFIG SET
   | Replicated
   | { kind: 'AnnounceOffset' } // sends a heartbeat to all nodes; see `Node.announcesFirstOffset`

@@ -150,7 +150,8 @@ export class NodeCluster implements ClusterApi {
     if (adminCommand.name === 'DELSLOTS' && node.durable?.mayRelease(adminCommand.slots) === false)
       return refuseBecause('the keys in these slots would be lost');
     if (node.durable) this.membership.durable({ what: 'primary-link', isUp: node.replication.isConnected });
-    const run = (): AdminReply => this.membership.adminCommand(adminCommand);
+    const inExec = node.requestHandler.currentClient?.inExec === true;
+    const run = (): AdminReply => this.membership.adminCommand(adminCommand, inExec);
     return adminCommand.name === 'RESET' ? node.runningModules.resetCluster(run) : run();
   }
 

@@ -202,8 +202,11 @@ export class Membership {
     this.effectRunner.tick(this.config.clusterNodeTimeout / 2);
   }
 
-  adminCommand(adminCommand: AdminCommand): AdminReply {
-    const effects = this.step({ kind: 'AdminCommand', command: adminCommand });
+  adminCommand(adminCommand: AdminCommand, inExec = false): AdminReply {
+    // As in Redis, a transaction that deletes slots and adds them again does not take the cluster down in between.
+    const isInterim = inExec && adminCommand.name === 'DELSLOTS';
+    if (isInterim) this.host.endOfIteration(() => this.step({ kind: 'Resumed' }));
+    const effects = this.step({ kind: 'AdminCommand', command: adminCommand, ...(isInterim && { isInterim }) });
     this.mustConfirm = effects.some((effect) => effect.kind === 'Save' && effect.durability === 'confirmed');
     if (adminCommand.name === 'SAVECONFIG' && this.config.clusterConfigSaveBehavior === 'best-effort') {
       this.syncNow(); // a failure does not stop the node, so the reply must report it

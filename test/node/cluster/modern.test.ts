@@ -1,7 +1,7 @@
 /**
  * The cluster features of the valkey-9 and redis-8 profiles, on whole nodes. Replies and bytes are the real servers'.
  */
-import { describe, expect, test } from 'vitest';
+import { describe, expect, test, vi } from 'vitest';
 import { decodeLightPacket } from '../../../src/gossip/bus/light-packet.js';
 import { BatchBuilder } from '../../../src/gossip/bus/message-batch.js';
 import { Request } from '../../../src/resp/request.js';
@@ -9,6 +9,7 @@ import { PacketSplitter } from '../../../src/gossip/bus/packet-splitter.js';
 import { Cluster } from '../../../src/gossip/cluster.js';
 import { formatNodesConf, parseNodesConf } from '../../../src/gossip/nodes-conf.js';
 import { PROFILES, type ProfileName } from '../../../src/base/profiles.js';
+import { NodesFile } from '../../../src/node/cluster/nodes-file.js';
 import type { PeerChannel } from '../../../src/node/cluster/slot-migration/peer-channel.js';
 import { field } from '../../support/replication.js';
 import { PeerNode, TestNetwork } from '../../support/test-network.js';
@@ -663,4 +664,28 @@ test.each(['redis-8', 'valkey-9'])('a %s replica of a Redis 7.0 primary is in it
       .find((text) => text.includes(idOf(primary)));
     expect(shard).toContain(`id ${idOf(replica)}`);
   }
+});
+
+describe('the commands of a slot move', () => {
+  test('a pipeline of SETSLOT is saved once, before its replies', () => {
+    const { a, b } = start('redis-7.0', 2);
+    const client = b.connect();
+    const write = vi.spyOn(NodesFile.prototype, 'write');
+    const marksAtReply: number[] = [];
+    vi.spyOn(client, 'write').mockImplementation(() => {
+      marksAtReply.push(...write.mock.calls.map(([state]) => state.importing.length));
+    });
+    client.send(Buffer.from([1, 2, 3].map((slot) => `CLUSTER SETSLOT ${slot} IMPORTING ${idOf(a)}\r\n`).join('')));
+    write.mockRestore();
+    expect(marksAtReply).toEqual([3]);
+  });
+
+  test('a transaction takes the cluster down only if it leaves a slot unassigned', () => {
+    const { b } = start('redis-7.0', 2);
+    const client = b.connect();
+    const transact = (...lines: string[]) => ['MULTI', ...lines, 'EXEC'].map((line) => client.cmd(line)).at(-1);
+    expect(transact('CLUSTER DELSLOTS 1', 'CLUSTER INFO', 'CLUSTER ADDSLOTS 1')).toContain('cluster_state:ok');
+    transact('CLUSTER DELSLOTS 1');
+    expect(client.cmd('CLUSTER INFO')).toContain('cluster_state:fail');
+  });
 });
