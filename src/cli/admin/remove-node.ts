@@ -1,8 +1,8 @@
 /** `sextet remove-node`: moves a node's slots and replicas to other primaries, and removes it from its cluster. */
 import { fieldOf, keyCountsOf, parseInfo } from '../../client/info.js';
-import { removeNode } from '../../tools/admin/changes.js';
+import { findLeaving, removeNode } from '../../tools/admin/changes.js';
 import { removeMember, withMembersLocked } from '../../tools/admin/local-members.js';
-import { findNode, Refusal } from '../../tools/admin/operations.js';
+import { Refusal } from '../../tools/admin/operations.js';
 import { isReachable, type Survey, type SurveyedNode, type Target } from '../../tools/admin/survey.js';
 import { sentinelsOf, serversOf } from '../../tools/sentinel/local.js';
 import { NO_COLOR_OPTION } from '../common-options.js';
@@ -49,9 +49,8 @@ async function runRemoveNode(
 async function remove(target: Target, reference: string, terminal: Terminal): Promise<SurveyedNode> {
   let down: readonly SurveyedNode[] = [];
   const find = (survey: Survey): SurveyedNode => {
-    const left = (survey.left ?? []).map((contact): SurveyedNode => ({ ...contact, line: null, usage: null }));
-    const leaving = findNode({ ...survey, nodes: [...survey.nodes, ...left] }, reference);
-    if (left.includes(leaving)) requireNoOwnKeys(leaving);
+    const leaving = findLeaving(survey, reference);
+    if (survey.left?.some(({ member }) => member === leaving.member)) requireNoOwnKeys(leaving);
     checkRemovable(survey, leaving, 'dir' in target);
     down = survey.nodes.filter((node) => node !== leaving && !isReachable(node));
     return leaving;

@@ -5,7 +5,7 @@ import { rangeArguments, rangesText } from '../../slots/atomic/dialect.js';
 import { sleep } from '../net/client-host.js';
 import { withoutArguments } from '../net/errors.js';
 import { arrayOf } from '../net/reply-decoder.js';
-import { rangesOf } from '../plan.js';
+import { formatRanges, rangesOf } from '../plan.js';
 import { ask, infoOf, ownLineOf, send, waitUntil } from './operations.js';
 import type { Transfer } from './rebalance-plan.js';
 import type { ReachableNode } from './survey.js';
@@ -31,23 +31,21 @@ export async function moveAtomically(move: AtomicMove): Promise<AtomicResult> {
 }
 
 /**
- * Waits for the migrations that an earlier run has left running on a node, and returns true if there were any. Redis
- * would retry a failed import until it is cancelled.
+ * Waits for the migrations that an earlier run has left running on a node, and returns true if its slots have
+ * changed since the survey. Redis would retry a failed import until it is cancelled.
  */
 export async function awaitRunningMoves(node: ReachableNode): Promise<boolean> {
   const protocol = await protocolOf(node);
   if (protocol === null) return false;
-  let hasWaited = false;
   await waitUntil(node, 'the end of an earlier slot migration', async () => {
     const listing = protocol === 'valkey' ? ['GETSLOTMIGRATIONS'] : ['MIGRATION', 'STATUS', 'ALL'];
     const jobs = recordsIn(await ask(node, 'CLUSTER', ...listing));
     for (const job of jobs.filter((one) => one.get('state') === 'failed' && one.get('operation') === 'import'))
       await ask(node, 'CLUSTER', 'MIGRATION', 'CANCEL', 'ID', job.get('id') ?? '');
     const isRunning = jobs.some((job) => !ENDED.includes(job.get('state') ?? ''));
-    hasWaited ||= isRunning;
     return isRunning ? [`${node.member.name} is migrating slots`] : [];
   });
-  return hasWaited;
+  return formatRanges((await ownLineOf(node)).slots) !== formatRanges(node.line.slots);
 }
 
 function unavailable(reason: string): AtomicResult {

@@ -9,9 +9,10 @@
  */
 import { formatAddress } from '../../client/address.js';
 import type { NodeLine } from '../../client/cluster-nodes.js';
-import { fieldOf } from '../../client/info.js';
+import { fieldOf, keyCountsOf } from '../../client/info.js';
 import type { Endpoint } from '../net/access.js';
 import { SLOT_COUNT } from '../plan.js';
+import { layoutDisputesOf } from '../topology.js';
 import type { Progress } from '../up/manager.js';
 import { UserError } from '../user-error.js';
 import { awaitRunningMoves } from './atomic-move.js';
@@ -39,9 +40,9 @@ import {
 import {
   type CommandTarget,
   findNode,
+  infoOf,
   missingAfter,
   NodeDown,
-  ownLineOf,
   primariesOf,
   Refusal,
   replicasOf,
@@ -74,6 +75,7 @@ type Round<T> = (survey: Survey) => Promise<T | typeof AGAIN>;
 const MAX_ROUNDS = 30;
 /** The errors that a manual failover causes can precede the promotion by this long. */
 const PROMOTION_MS = 1000;
+const TRIM_MS = 10_000;
 
 async function repeat<T>(operator: Operator, round: Round<T>): Promise<T> {
   for (let count = 0; count < MAX_ROUNDS; count++) {
@@ -106,16 +108,13 @@ async function hasFailedOver(operator: Operator, before: Survey): Promise<boolea
   return (await missingAfter(PROMOTION_MS, replicas[0], pending).catch(() => ['a survey'])).length === 0;
 }
 
-/** Waits until the nodes agree and no atomic migration runs. Returns false if the survey is outdated by then. */
+/** Waits until the nodes agree and no atomic migration runs. Returns false if the survey is then outdated. */
 async function isCurrent(survey: Survey, nodes = survey.nodes.filter(isReachable)): Promise<boolean> {
   const waits = await Promise.all(primariesOf(survey).map(awaitRunningMoves));
+  const views = survey.views.filter(({ viewer }) => nodes.some(({ id }) => id === viewer));
+  if (!waits.includes(true) && layoutDisputesOf(views).length === 0) return true;
   await waitForAgreement(nodes);
-  if (waits.includes(true)) return false;
-  const stateOf = ({ primaryId, slots, moves }: NodeLine): string => JSON.stringify([primaryId, slots, moves]);
-  const changes = survey.nodes
-    .filter(isReachable)
-    .map(async (node) => stateOf(await ownLineOf(node)) !== stateOf(node.line));
-  return !(await Promise.all(changes)).includes(true);
+  return false;
 }
 
 /** Like `isCurrent`, before slots move. The nodes may never agree on the slots of a primary that is down. */
@@ -192,7 +191,7 @@ export async function rebalance(operator: Operator, given: readonly Weight[], is
   };
   const counting = { ...operator, onPlan };
   return repeat(counting, async (survey) => {
-    if (!(await isReadyToMove(survey))) return AGAIN;
+    if (!isDryRun && !(await isReadyToMove(survey))) return AGAIN;
     const owners = ownersOf(survey);
     const byId = (weights ??= weightsOf(survey, given, operator.progress));
     if (isDryRun) onPlan(migrationsIn(await findOpenSlots(survey, [])), true);
@@ -332,6 +331,18 @@ export interface Removal {
   takesSlots?(primary: Primary): boolean;
 }
 
+/** Like `findNode`, but also finds a node whose removal is not complete. It then counts as unreachable. */
+export function findLeaving(survey: Survey, reference: string): SurveyedNode {
+  const listed = (survey.halfForgotten ?? []).map(({ id, host, port }) => {
+    const name = formatAddress({ host, port });
+    const failure = `${name} has been forgotten by some nodes`;
+    return { member: { name, port }, host, id, pid: null, connection: null, info: '', failure };
+  });
+  const unknown = listed.filter(({ id }) => !survey.left?.some((one) => one.id === id));
+  const others = [...(survey.left ?? []), ...unknown].map((contact) => ({ ...contact, line: null, usage: null }));
+  return findNode({ ...survey, nodes: [...survey.nodes, ...others] }, reference);
+}
+
 /** Moves a node's slots, keys and replicas to other primaries, and removes it. Returns the node as it was last seen. */
 export function removeNode(operator: Operator, removal: Removal): Promise<SurveyedNode> {
   return repeat(operator, async (survey) => {
@@ -340,7 +351,7 @@ export function removeNode(operator: Operator, removal: Removal): Promise<Survey
     const hasSlots = leaving.line?.role === 'primary' && leaving.line.slots.length > 0;
     // An earlier run may have made some nodes forget it.
     const staying = survey.nodes.filter(isReachable).filter((node) => node !== leaving);
-    if (!isReachable(leaving)) await requireNoSlots(survey, leaving);
+    if (!isReachable(leaving)) requireNoSlots(survey, leaving);
     const canAgree = survey.slotsCovered === SLOT_COUNT || survey.nodes.every(isReachable);
     if (!(hasSlots ? await isReadyToMove(survey) : !canAgree || (await isCurrent(survey, staying)))) return AGAIN;
     requireOtherCopy(survey, leaving);
@@ -357,6 +368,7 @@ export function removeNode(operator: Operator, removal: Removal): Promise<Survey
       await move(operator, survey, transfers);
       return AGAIN;
     }
+    if (isReachable(leaving) && leaving.line.role === 'primary') await requireNoKeys(leaving);
     await leaveCluster(survey, leaving, operator.progress);
     return leaving;
   });
@@ -368,6 +380,13 @@ function drainOf(survey: Survey, leaving: SurveyedNode, { takesSlots = () => tru
   if (others.length === 0)
     throw new Refusal(`${leaving.member.name} is the only primary, so its slots have nowhere to go`);
   return owners.filter(({ id }) => id === leaving.id).flatMap((owner) => planDrain(owner, others));
+}
+
+/** Redis 8 deletes the keys of a migrated slot in the background, and hides any others that are not in its slots. */
+async function requireNoKeys(node: ReachableNode): Promise<void> {
+  const databases = async (): Promise<string[]> => [...keyCountsOf(await infoOf(node, 'keyspace')).keys()].map(String);
+  if ((await missingAfter(TRIM_MS, node, databases)).length > 0)
+    throw new Refusal(`${node.member.name} has no slots, but still has keys. To discard them, send it FLUSHALL`);
 }
 
 /** A replica drops its keys when it is reset, or gets another primary. */

@@ -1,20 +1,31 @@
 /**
  * The last step of a key-by-key move: the target takes slots that are open on both nodes and empty on the source.
  *
- *    source's replicas   PAUSE ──────────────────────────────────────── know the claim, UNPAUSE
- *    source                    a write, count the keys                                          SETSLOT NODE
- *    target                                             claim, broadcast
+ *    source's replicas                    PAUSE ──────────────────────── know the claim, UNPAUSE
+ *    source              count the keys         a write                                          SETSLOT NODE
+ *    target                                              claim, broadcast
  *
  * The claim gets its config epoch without a vote. A replica of the source that is elected at the same moment can get an
  * equal or higher one, and the target then deletes the only copy of the slots' keys. A paused replica does not apply
  * its primary's writes, so it cannot catch up for a manual failover that begins after the write. A manual failover that
  * has begun earlier holds the write, which then fails. No primary is paused, and the pause ends by itself.
  */
-import { type Reply, ReplyError } from '../../resp/reply-reader.js';
+import { isDurable } from '../../client/durability.js';
+import { parseInfo } from '../../client/info.js';
 import type { Argument } from '../net/batch.js';
 import { rangesOf, slotsIn } from '../plan.js';
 import { UserError } from '../user-error.js';
-import { announce, ask, askBatch, isReplica, missingAfter, setSlots, viewOf, waitUntil } from './operations.js';
+import {
+  announce,
+  ask,
+  askBatch,
+  isError,
+  isReplica,
+  missingAfter,
+  setSlots,
+  viewOf,
+  waitUntil,
+} from './operations.js';
 import type { Transfer } from './rebalance-plan.js';
 import { countKeys } from './slot-keys.js';
 import type { ReachableNode } from './survey.js';
@@ -24,7 +35,10 @@ export interface Handoff extends Transfer<ReachableNode> {
   readonly replicas: readonly ReachableNode[];
 }
 
+export type Claim = 'at-once' | 'one-by-one';
+
 const PAUSE_MS = 1000;
+const MAX_PAUSES = 3;
 /** A write that is replicated and changes nothing. The payload has no library: only RDB version 10 and its CRC-64. */
 const EMPTY_WRITE = ['FUNCTION', 'RESTORE', Buffer.from('0a005d9b5c400f7fa2da', 'hex')];
 
@@ -62,23 +76,26 @@ export async function prepareEpochs({ from, to }: Transfer<ReachableNode>): Prom
   });
 }
 
-/** Returns false, and changes nothing, if the source still has keys in the slots. */
-export async function handOff({ from, to, slots, replicas }: Handoff): Promise<boolean> {
-  const isClaimed = await withoutManualFailover(from, replicas, async () => {
-    if ((await countKeys(from, slots)).size > 0) return false;
-    await claim(to, slots);
+/**
+ * Returns how the target has taken the slots. Returns null, and changes nothing, if the source still has keys there.
+ */
+export async function handOff({ from, to, slots, replicas }: Handoff): Promise<Claim | null> {
+  // A migrating slot gains no keys, so the count holds for as long as the source is the primary.
+  const [left, claim] = await Promise.all([countKeys(from, slots), prepareClaim(to, slots)]);
+  if (left.size > 0) return null;
+  const how = await withoutManualFailover(from, replicas, async () => {
+    const claimed = await claim();
     await missingAfter(PAUSE_MS, from, async () => {
       const known = await Promise.all(replicas.map((node) => knowsOwner(node, to, slots)));
       return known.includes(false) ? ['the claim'] : [];
     });
-    return true;
+    return claimed;
   });
-  if (!isClaimed) return false;
   await setSlots(from, slots, 'NODE', to.id).catch(async (error) => {
     // A source that hears from the target that it has lost its last slot becomes a replica and refuses SETSLOT.
     if (!(await isReplica(from))) throw error;
   });
-  return true;
+  return how;
 }
 
 /**
@@ -90,11 +107,18 @@ export async function withoutManualFailover<T>(
   replicas: readonly ReachableNode[],
   work: () => Promise<T>,
 ): Promise<T> {
+  // A durable primary would hold every write until its replicas go on.
+  if (isDurable(parseInfo(primary.info))) return work();
   try {
-    await Promise.all(replicas.map((node) => ask(node, 'CLIENT', 'PAUSE', PAUSE_MS, 'WRITE')));
-    if (replicas.length > 0) await ask(primary, ...EMPTY_WRITE);
-    if (await isReplica(primary)) throw new UserError(`${primary.member.name} has become a replica`);
-    return await work();
+    const { host } = primary.connection;
+    for (let attempt = 1; ; attempt++) {
+      const pausedAt = host.monotonicMs();
+      await Promise.all(replicas.map((node) => ask(node, 'CLIENT', 'PAUSE', PAUSE_MS, 'WRITE')));
+      if (replicas.length > 0) await ask(primary, ...EMPTY_WRITE);
+      if (await isReplica(primary)) throw new UserError(`${primary.member.name} has become a replica`);
+      // If this process or a node has stalled, the pause may be over.
+      if (host.monotonicMs() - pausedAt < PAUSE_MS / 2 || attempt === MAX_PAUSES) return await work();
+    }
   } finally {
     await Promise.allSettled(replicas.map((node) => ask(node, 'CLIENT', 'UNPAUSE')));
   }
@@ -113,25 +137,27 @@ async function knowsOwner(node: ReachableNode, owner: ReachableNode, slots: read
  * The write makes the claim wait for a manual failover of the target, and then fail. ADDSLOTS alone would work on a
  * replica. A manual failover that begins later tells the replica about the claim.
  */
-async function claim(to: ReachableNode, slots: readonly number[]): Promise<void> {
+async function prepareClaim(to: ReachableNode, slots: readonly number[]): Promise<() => Promise<Claim>> {
   const hasReplicas = [...(await viewOf(to)).lines.values()].some(({ primaryId }) => primaryId === to.id);
   const guard = hasReplicas ? [EMPTY_WRITE] : [];
   const assign = (slot: number): Argument[] => ['CLUSTER', 'SETSLOT', slot, 'NODE', to.id];
-  const isError = (reply: Reply): boolean => reply instanceof ReplyError;
   const bounds = rangesOf(slots.slice(0, -1)).flatMap((range) => [range.from, range.to]);
-  if (bounds.length > 0 && !isError(await ask(to, 'MULTI'))) {
-    const replies = await askBatch(to, [
-      ...guard,
-      ['CLUSTER', 'DELSLOTSRANGE', ...bounds],
-      ['CLUSTER', 'ADDSLOTSRANGE', ...bounds],
-      ['CLUSTER', 'BUMPEPOCH'],
-      ['EXEC'],
-      ...slots.slice(-1).map(assign),
-    ]);
-    if (!replies.flat().some(isError)) return;
-  }
-  const replies = await askBatch(to, [...guard, ...slots.map(assign)]);
-  // This repeats the commands that have failed, and reports the error.
-  const failed = slots.filter((_, i) => isError(replies[guard.length + i] ?? null));
-  await setSlots(to, failed, 'NODE', to.id);
+  const hasTransactions = bounds.length > 0 && !(await askBatch(to, [['MULTI'], ['EXEC']])).some(isError);
+  const transaction = [
+    ['MULTI'],
+    ...guard,
+    ['CLUSTER', 'DELSLOTSRANGE', ...bounds],
+    ['CLUSTER', 'ADDSLOTSRANGE', ...bounds],
+    ['CLUSTER', 'BUMPEPOCH'],
+    ['EXEC'],
+    ...slots.slice(-1).map(assign),
+  ];
+  return async () => {
+    if (hasTransactions && !(await askBatch(to, transaction)).flat().some(isError)) return 'at-once';
+    const replies = await askBatch(to, [...guard, ...slots.map(assign)]);
+    // This repeats the commands that have failed, and reports the error.
+    const failed = slots.filter((_, i) => isError(replies[guard.length + i]));
+    await setSlots(to, failed, 'NODE', to.id);
+    return 'one-by-one';
+  };
 }

@@ -80,6 +80,8 @@ export async function introduce(node: CommandTarget, members: readonly Reachable
     await send(node, 'CLUSTER', 'MEET', line.host || host, line.port, line.busPort);
   }
   await waitForAgreement([...members, node]);
+  // A node that restarts without its peers ignores their pings.
+  await ask(node, 'CLUSTER', 'SAVECONFIG');
 }
 
 /** Makes a cluster node a replica, and waits until it has synchronized and all `nodes` offer it to clients. */
@@ -123,15 +125,14 @@ export function leastReplicatedPrimary(survey: Survey): ReachableNode {
   return primary;
 }
 
-/** Throws if any node lists slots for one that is about to leave. */
-export async function requireNoSlots(survey: Survey, leaving: SurveyedNode): Promise<void> {
-  const others = survey.nodes.filter(isReachable).filter((node) => node !== leaving);
-  for (const view of await Promise.all(others.map(viewOf))) {
-    if ((view.lines.get(leaving.id ?? '')?.slots.length ?? 0) === 0) continue;
-    throw new (isReachable(leaving) ? UserError : NodeDown)(
-      `${leaving.member.name} still owns slots. Restart it, or fail over to one of its replicas first`,
-    );
-  }
+/** Throws if any node lists slots for one that is down. */
+export function requireNoSlots(survey: Survey, leaving: SurveyedNode): void {
+  if (!isListedWithSlots(survey, leaving)) return;
+  throw new NodeDown(`${leaving.member.name} still owns slots. Restart it, or fail over to one of its replicas first`);
+}
+
+function isListedWithSlots({ views }: Survey, { id }: SurveyedNode): boolean {
+  return views.some(({ lines }) => lines.get(id ?? '')?.slots.length);
 }
 
 /**
@@ -145,15 +146,16 @@ export async function leaveCluster(survey: Survey, leaving: SurveyedNode, progre
   const others = survey.nodes.filter(isReachable).filter((node) => node !== leaving);
   const { id, member } = leaving;
   if (id === null) return; // the node has never started
-  if (isReachable(leaving)) {
+  if (!isReachable(leaving)) requireNoSlots(survey, leaving);
+  else if (isListedWithSlots(survey, leaving)) {
     // The nodes count as agreed while a Valkey replica still imports a slot that its primary has taken.
     await waitUntil(leaving, `the nodes to learn that ${member.name} has no slots`, async () => {
       const views = await Promise.all(others.map(viewOf));
       const listing = others.filter((_, i) => views[i]?.lines.get(id)?.slots.length);
       return listing.map((node) => `${node.member.name} still lists some`);
     });
-    await waitForHandoffs(leaving);
-  } else await requireNoSlots(survey, leaving);
+  }
+  if (isReachable(leaving)) await waitForHandoffs(leaving);
   const orphans = replicasOf(survey, leaving);
   for (const replica of orphans) {
     const primary = leastReplicatedPrimary(survey);

@@ -8,7 +8,7 @@
 import { fieldOf } from '../../client/info.js';
 import { countSlots, formatRanges, rangesOf, SLOT_COUNT } from '../plan.js';
 import { planOpenSlots, type OpenSlot as Planned, type PrimaryState } from './open-slots-plan.js';
-import { NodeDown, primariesOf, Refusal, setSlots, viewOf, waitForAgreement } from './operations.js';
+import { NodeDown, primariesOf, Refusal, setSlots, waitForAgreement } from './operations.js';
 import type { Transfer } from './rebalance-plan.js';
 import { DEFAULT_MIGRATE, countKeys, moveKeys } from './slot-keys.js';
 import { keyMoveOf, markImporting, openSlots, runTransfers } from './reshard.js';
@@ -23,6 +23,7 @@ export const ALL_SLOTS: readonly number[] = Array.from({ length: SLOT_COUNT }, (
 export async function findOpenSlots(survey: Survey, searched: readonly number[]): Promise<OpenSlot[]> {
   const primaries = primariesOf(survey);
   const marked = primaries.flatMap(({ line }) => line.moves.map(({ slot }) => slot));
+  if (marked.length + searched.length === 0) return [];
   const withStrays = async (node: ReachableNode): Promise<Holder> => {
     const isCounted = new Uint8Array(SLOT_COUNT);
     for (const slot of node.usage?.keys === 0 ? marked : [...marked, ...searched]) isCounted[slot] = 1;
@@ -31,7 +32,7 @@ export async function findOpenSlots(survey: Survey, searched: readonly number[])
     const strays = new Set(slots.length === 0 ? [] : (await countKeys(node, slots)).keys());
     return { ...node, strays, wasPromoted: /[^0]/.test(fieldOf(node.info, 'master_replid2')) };
   };
-  const views = marked.length === 0 ? [] : await Promise.all(primaries.map(viewOf));
+  const views = survey.views.filter(({ viewer }) => primaries.some(({ id }) => id === viewer));
   const lines = new Map(views.flatMap((view) => [...view.lines]));
   for (const { id, line } of survey.nodes.filter(isReachable)) lines.set(id, line);
   return planOpenSlots(await Promise.all(primaries.map(withStrays)), lines);

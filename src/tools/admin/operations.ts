@@ -1,7 +1,7 @@
 /** Helpers for the operations that change a deployment: finding nodes, sending commands and waiting for the result. */
 import { isLoopback } from '../../client/address.js';
 import type { NodeLine } from '../../client/cluster-nodes.js';
-import { type Fields, parseInfo } from '../../client/info.js';
+import { fieldOf, type Fields, parseInfo } from '../../client/info.js';
 import { type Reply, ReplyError } from '../../resp/reply-reader.js';
 import { type Argument, Batch } from '../net/batch.js';
 import { clockOf, sleep } from '../net/client-host.js';
@@ -89,11 +89,20 @@ export async function isReplica(node: CommandTarget): Promise<boolean> {
   return (await infoOf(node, 'replication')).get('role') === 'slave';
 }
 
-export async function setSlots(node: CommandTarget, slots: readonly number[], ...state: string[]): Promise<void> {
-  await sendBatch(
-    node,
-    slots.map((slot) => ['CLUSTER', 'SETSLOT', slot, ...state]),
-  );
+export async function setSlots(
+  node: CommandTarget & Pick<ReachableNode, 'info'>,
+  slots: readonly number[],
+  ...state: string[]
+): Promise<void> {
+  const commands = slots.map((slot) => ['CLUSTER', 'SETSLOT', slot, ...state]);
+  // Under Valkey's profile, each SETSLOT outside a transaction waits for the replicas. This relies on sextet.
+  const isBatched = slots.length > 1 && ['sextet_version', 'valkey_version'].every((name) => fieldOf(node.info, name));
+  if (isBatched && !(await askBatch(node, [['MULTI'], ...commands, ['EXEC']])).flat().some(isError)) return;
+  await sendBatch(node, commands);
+}
+
+export function isError(reply: Reply | undefined): boolean {
+  return reply instanceof ReplyError;
 }
 
 /** Finds a node by its name, its port, `host:port`, or the start of its ID. */

@@ -3,7 +3,7 @@ import { formatRanges, rangesOf, SLOT_COUNT, slotsIn } from '../plan.js';
 import { firstFew, UserError } from '../user-error.js';
 import { moveAtomically } from './atomic-move.js';
 import { type Cleanup, closeUnsplitSlots } from './failed-move.js';
-import { type Handoff, handOff, prepareEpochs } from './handoff.js';
+import { type Claim, type Handoff, handOff, prepareEpochs } from './handoff.js';
 import { NodeDown, primariesOf, Refusal, replicasOf, setSlots, viewOf, waitForAgreement } from './operations.js';
 import type { Transfer } from './rebalance-plan.js';
 import {
@@ -124,31 +124,24 @@ async function moveSlots(
     onMoved(group, new Map());
   }
   if (first >= slots.length) return;
-  const rest = slots.slice(first);
-  for (const group of groupsOf(rest, await countKeys(from, rest))) {
+  const counts = await countKeys(from, slots.slice(first));
+  for (let maxSlots = GROUP.minSlots; first < slots.length; ) {
+    const group = groupOf(slots.slice(first, first + maxSlots), counts);
     const move = keyMoveOf(survey, { from, to, slots: group }, migrate ?? DEFAULT_MIGRATE);
-    const keys = await moveKeyByKey(move).catch((error) => {
+    const { keys, claim } = await moveKeyByKey(move).catch((error) => {
       throw error instanceof UserError ? new GroupFailure(error, move) : error;
     });
+    // Each single claim makes both nodes save all marks of the group.
+    maxSlots = claim === 'at-once' ? GROUP.maxSlots : GROUP.minSlots;
+    first += group.length;
     onMoved(group, keys);
   }
 }
 
-function groupsOf(slots: readonly number[], counts: KeyCounts): number[][] {
-  const groups: number[][] = [];
+function groupOf(slots: readonly number[], counts: KeyCounts): readonly number[] {
   let keys = 0;
-  for (const slot of slots) {
-    const [group = [], count = 0] = [groups.at(-1), counts.get(slot)];
-    const hasRoom = group.length < GROUP.minSlots || (group.length < GROUP.maxSlots && keys + count <= GROUP.maxKeys);
-    if (group.length > 0 && hasRoom) {
-      group.push(slot);
-      keys += count;
-    } else {
-      groups.push([slot]);
-      keys = count;
-    }
-  }
-  return groups;
+  const end = slots.findIndex((slot, i) => (keys += counts.get(slot) ?? 0) > GROUP.maxKeys && i >= GROUP.minSlots);
+  return end < 0 ? slots : slots.slice(0, end);
 }
 
 export function keyMoveOf(
@@ -160,13 +153,16 @@ export function keyMoveOf(
 }
 
 /** Opens the slots, moves their keys and assigns them. slots/slot-migration.ts explains the order. */
-export async function moveKeyByKey(move: KeyMove & Handoff): Promise<KeyCounts> {
+export async function moveKeyByKey(move: KeyMove & Handoff): Promise<{ keys: KeyCounts; claim: Claim }> {
   await prepareEpochs(move);
   await openSlots(move);
-  const counts = await moveKeys(move);
-  // A script can create a key that it has not declared, even in a migrating slot.
-  while (!(await handOff(move))) await moveKeys(move);
-  return counts;
+  const keys = await moveKeys(move);
+  for (;;) {
+    const claim = await handOff(move);
+    if (claim !== null) return { keys, claim };
+    // A script can create a key that it has not declared, even in a migrating slot.
+    await moveKeys(move);
+  }
 }
 
 /** Marks the slots on both nodes, so that clients reach the keys on either. */

@@ -1,12 +1,13 @@
 /** Counts the keys of slots and moves them with MIGRATE, in every database: a Valkey cluster can have several. */
 import { quote } from '../../base/quoting.js';
-import { keyCountsOf } from '../../client/info.js';
+import { hasKeyspaceSection, keyCountsOf, parseInfo } from '../../client/info.js';
 import { type Reply, ReplyError } from '../../resp/reply-reader.js';
+import { keySlot } from '../../slots/key-slot.js';
 import { type MigrationPlan, migrateCommand } from '../../slots/slot-migration.js';
 import type { Credentials } from '../net/connection.js';
 import { withoutArguments } from '../net/errors.js';
 import { firstFew, UserError } from '../user-error.js';
-import { ask, type CommandTarget, infoOf, Refusal, send, sendBatch } from './operations.js';
+import { ask, type CommandTarget, Refusal, send, sendBatch } from './operations.js';
 import type { Transfer } from './rebalance-plan.js';
 import { type ReachableNode, SILENCE_MS } from './survey.js';
 
@@ -20,6 +21,9 @@ export interface MigrateOptions {
 
 export const DEFAULT_MIGRATE: MigrateOptions = { batchSize: 100, timeoutMs: 60_000, replaces: false };
 
+const MAX_COUNTED_SLOTS = 64;
+const SCAN_COUNT = 1000;
+
 export interface KeyMove extends Transfer<ReachableNode>, MigrateOptions {
   readonly credentials: Credentials;
   /** True if clients already use the target's copy of a key that both nodes have. */
@@ -29,9 +33,17 @@ export interface KeyMove extends Transfer<ReachableNode>, MigrateOptions {
 /** The number of keys by slot. A slot without keys has no entry. */
 export type KeyCounts = ReadonlyMap<number, number>;
 
-async function inEachDatabase(node: CommandTarget, work: (database: number) => Promise<void>): Promise<void> {
-  const used = keyCountsOf(await infoOf(node, 'keyspace')).keys();
-  for (const database of new Set([0, ...used])) await inDatabase(node, database, () => work(database));
+/** `work` gets the number of keys in the database, or Infinity if INFO does not say. */
+async function inEachDatabase(
+  node: CommandTarget,
+  work: (database: number, size: number) => Promise<void>,
+): Promise<void> {
+  const info = String(await send(node, 'INFO', 'keyspace'));
+  const sizes = keyCountsOf(parseInfo(info));
+  for (const database of new Set([0, ...sizes.keys()])) {
+    const size = hasKeyspaceSection(info) ? (sizes.get(database) ?? 0) : Number.POSITIVE_INFINITY;
+    await inDatabase(node, database, () => work(database, size));
+  }
 }
 
 async function inDatabase<T>(node: CommandTarget, database: number, work: () => Promise<T>): Promise<T> {
@@ -42,25 +54,52 @@ async function inDatabase<T>(node: CommandTarget, database: number, work: () => 
 
 export async function countKeys(node: CommandTarget, slots: readonly number[]): Promise<KeyCounts> {
   const counts = new Map<number, number>();
-  const commands = slots.map((slot) => ['CLUSTER', 'COUNTKEYSINSLOT', slot]);
-  await inEachDatabase(node, async () => {
-    const replies = await sendBatch(node, commands);
-    for (const [i, slot] of slots.entries()) {
-      const keys = Number(replies[i]);
-      if (keys > 0) counts.set(slot, (counts.get(slot) ?? 0) + keys);
-    }
+  await inEachDatabase(node, async (_, size) => {
+    for (const [slot, keys] of await countInDatabase(node, slots, size))
+      counts.set(slot, (counts.get(slot) ?? 0) + keys);
   });
+  return counts;
+}
+
+/** A database with fewer keys than there are slots to count is quicker to scan. */
+async function countInDatabase(node: CommandTarget, slots: readonly number[], size: number): Promise<KeyCounts> {
+  const scanned = slots.length > MAX_COUNTED_SLOTS && size < slots.length ? await scanSlots(node) : null;
+  const counts = scanned
+    ? slots.map((slot) => scanned.get(slot) ?? 0)
+    : await sendBatch(
+        node,
+        slots.map((slot) => ['CLUSTER', 'COUNTKEYSINSLOT', slot]),
+      );
+  const result = new Map<number, number>();
+  for (const [i, slot] of slots.entries()) if (counts[i] !== 0) result.set(slot, Number(counts[i]));
+  return result;
+}
+
+/** Returns null if the server refuses SCAN. */
+async function scanSlots(node: CommandTarget): Promise<KeyCounts | null> {
+  const [counts, seen] = [new Map<number, number>(), new Set<string>()];
+  let cursor = '0';
+  do {
+    const reply = await ask(node, 'SCAN', cursor, 'COUNT', SCAN_COUNT);
+    if (!Array.isArray(reply)) return null;
+    cursor = String(reply[0]);
+    for (const key of reply[1] as Buffer[]) {
+      const slot = keySlot(key, 0, key.length);
+      if (seen.size < seen.add(key.toString('latin1')).size) counts.set(slot, (counts.get(slot) ?? 0) + 1);
+    }
+  } while (cursor !== '0');
   return counts;
 }
 
 /** Moves the keys that the source has in the slots, which must be open on it, one slot after the other. */
 export async function moveKeys(move: KeyMove): Promise<KeyCounts> {
-  const { from, slots, batchSize } = move;
+  const { from, batchSize } = move;
   const counts = new Map<number, number>();
   const listing = (slot: number): (string | number)[] => ['CLUSTER', 'GETKEYSINSLOT', slot, batchSize];
   // The source reports a silent target itself, at MIGRATE's timeout.
   from.connection.limitSilence(SILENCE_MS + move.timeoutMs);
-  await inEachDatabase(from, async (database) => {
+  await inEachDatabase(from, async (database, size) => {
+    const slots = size < move.slots.length ? [...(await countInDatabase(from, move.slots, size)).keys()] : move.slots;
     const lists = await sendBatch(from, slots.map(listing));
     for (const [i, slot] of slots.entries()) {
       for (let keys = lists[i] as Buffer[]; keys.length > 0; ) {
@@ -103,8 +142,8 @@ export async function moveBatch(move: KeyMove, database: number, keys: readonly 
   if (different.length === 0) return false;
   throw new Refusal(
     `These keys have different values on ${from.member.name} and ${to.member.name}, so their slot stays open:\n` +
-      `${firstFew(different.map(quote))}\nDelete the wrong copies with ASKING and DEL, or keep the values of ` +
-      `${from.member.name} with "sextet cli --cluster fix ${to.host}:${to.member.port} --cluster-replace"`,
+      `${firstFew(different.map(quote))}\nDelete the wrong copies with ASKING and DEL and try again, or keep ` +
+      `the values of ${from.member.name} with "sextet cli --cluster fix ${to.host}:${to.member.port} --cluster-replace"`,
   );
 }
 

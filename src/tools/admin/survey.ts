@@ -18,7 +18,7 @@ import { withClusterField } from '../net/server-info.js';
 import { LOCALHOST } from '../up/ports.js';
 import { discoverNodes } from '../running/discovery.js';
 import { serversOf } from '../sentinel/local.js';
-import { parseView } from '../topology.js';
+import { parseView, type View } from '../topology.js';
 import { UserError } from '../user-error.js';
 import { describeSplit, replicationTopologyOf } from './replication-topology.js';
 
@@ -73,6 +73,10 @@ export interface Survey {
   readonly nodes: readonly SurveyedNode[];
   /** The nodes of the data directory that have left its cluster. They are not among `nodes`. */
   readonly left?: readonly Contact[];
+  /** The nodes that the first node has forgotten and another one still lists. They are not among `nodes` either. */
+  readonly halfForgotten?: readonly NodeLine[];
+  /** The CLUSTER NODES of each reachable node. */
+  readonly views: readonly View[];
   readonly slotsCovered: number;
   /** A description of each problem. Empty if the deployment is healthy. */
   readonly problems: readonly string[];
@@ -218,8 +222,8 @@ async function examine(contacts: readonly Contact[], isStandalone: boolean): Pro
     const { member, connection } = contact;
     return connection ? [{ ...contact, ...member, connection, contact }] : [];
   });
-  const { topology, open } = isStandalone
-    ? { topology: replicationTopologyOf(reachable), open: describeSplit(reachable) }
+  const { topology, open, views } = isStandalone
+    ? { topology: replicationTopologyOf(reachable), open: describeSplit(reachable), views: [] }
     : await verdictOf(reachable);
   const lines = [...topology.members.values()];
   const nodes = contacts.map((contact): SurveyedNode => {
@@ -231,17 +235,18 @@ async function examine(contacts: readonly Contact[], isStandalone: boolean): Pro
   });
   const isAbsent = ({ id, port }: NodeLine) =>
     nodes.some((node) => node.line === null && (node.id === id || node.member.port === port));
+  const halfForgotten = topology.unqueried.filter((line) => !isAbsent(line));
   const problems = [
     ...contacts.flatMap(({ failure }) => failure ?? []),
-    ...topology.unqueried
-      .filter((line) => !isAbsent(line))
-      .map(({ id }) => `a listed node was not found; if it has left, send CLUSTER FORGET ${id} to each node`),
+    ...halfForgotten.map(
+      ({ id }) => `a listed node was not found; if it has left, send CLUSTER FORGET ${id} to each node`,
+    ),
     ...nodes
       .filter(({ line }) => isStandalone && line?.linked === false)
       .map(({ member }) => `${member.name} has no link to its primary`),
     ...open,
   ];
-  return { isStandalone, nodes, slotsCovered: topology.slotsCovered, problems };
+  return { isStandalone, nodes, halfForgotten, views, slotsCovered: topology.slotsCovered, problems };
 }
 
 function usageOf(info: string, primaryInfo: string | undefined): Usage {

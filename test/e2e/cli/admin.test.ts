@@ -3,6 +3,7 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { Cluster, Redis } from 'ioredis';
 import { expect, onTestFinished, test } from 'vitest';
+import { callOnce } from '../../support/client.mjs';
 import { startServer } from '../../support/launcher.mjs';
 import { LONG } from '../../support/tries.js';
 import { CliRunner, isWindows, type Status } from './cli-runner.js';
@@ -68,6 +69,32 @@ test('a local cluster grows, rebalances, fails over and shrinks without losing k
   });
   expect(cli.run('remove-node', 'node-1')).toMatchObject({ code: 1, err: expect.stringContaining('only primary') });
 });
+
+test.skipIf(isWindows)(
+  'a new primary gets the functions, and a dead replica is replaced',
+  { timeout: TIMEOUT_MS },
+  async () => {
+    cli.dir = cli.newDir('replacing');
+    await succeed('up', '--detach', '--port', '0', '--nodes', '2', '--replicas', '1');
+    const [primary, replica] = cli.status().nodes;
+    await callOnce(
+      primary!.port,
+      'FUNCTION',
+      'LOAD',
+      "#!lua name=app\nredis.register_function('one', function() return 1 end)",
+    );
+    process.kill(replica!.pid!, 'SIGKILL');
+    await succeed('add-node');
+    expect(await callOnce(cli.status().nodes[2]!.port, 'FCALL', 'one', 0)).toBe(1);
+    // The name of a node completes its addition, and starts no other.
+    expect(await succeed('add-node', 'node-3', '--replica')).toMatch(/^Added node-3 .* as a replica of node-1/);
+    await succeed('remove-node', 'node-2');
+    expect(cli.status()).toMatchObject({
+      state: 'ok',
+      nodes: [{ name: 'node-1' }, { name: 'node-3', primary: 'node-1' }],
+    });
+  },
+);
 
 test('standalone servers keep their roles after a failover and a restart on other ports', {
   timeout: TIMEOUT_MS,

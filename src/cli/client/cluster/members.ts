@@ -69,8 +69,9 @@ export async function create(context: Context, addresses: readonly Address[]): P
 /** Uses the given addresses, because those that the nodes announce may work only outside their container. */
 async function clusterAt(context: Context, addresses: readonly Address[]): Promise<Cluster> {
   const nodes = await Promise.all(addresses.map((address) => context.open(address)));
-  const { slotsCovered, disputes } = mergeViews(await Promise.all(nodes.map(viewOf)));
-  const survey = { isStandalone: false, nodes, slotsCovered, problems: disputes.map(describeDispute) };
+  const views = await Promise.all(nodes.map(viewOf));
+  const { slotsCovered, disputes } = mergeViews(views);
+  const survey = { isStandalone: false, nodes, views, slotsCovered, problems: disputes.map(describeDispute) };
   return {
     ...survey,
     credentials: context.credentials,
