@@ -32,7 +32,7 @@ const MAX_SEED = 0xffff_ffff;
 const FIRST_SEED = 1;
 const MAX_JOBS = 1024;
 /** The flags that select another simulation than that of a cluster. */
-const KINDS = ['sentinel', 'copy', 'proxy', 'search', 'durability'] as const;
+const KINDS = ['sentinel', 'copy', 'admin', 'proxy', 'search', 'durability'] as const;
 /** Taking these from `SIMULATIONS.cluster` would make every subcommand load the simulator. A test compares the two. */
 export const FEATURES = [
   'durability',
@@ -63,6 +63,7 @@ const OPTIONS = {
   }),
   sentinel: flagOption('--sentinel', 'simulate a primary with replicas and sentinels instead of a cluster'),
   copy: flagOption('--copy', 'simulate "sextet copy" between two deployments instead of a cluster'),
+  admin: flagOption('--admin', 'simulate add-node, remove-node, rebalance and failover, with a fault at any step'),
   proxy: flagOption('--proxy', 'simulate "sextet proxy" and its clients in front of a cluster'),
   search: flagOption('--search', 'simulate Search queries and index definitions in a cluster'),
   durability: choiceOption('--durability <mode>', 'simulate a cluster that must keep every acknowledged write', [
@@ -180,7 +181,8 @@ function settingOf(options: SimOptions): SeedSetting {
 }
 
 function featuresOf(list: string, kind: string | undefined): string[] {
-  if (kind === 'sentinel' || kind === 'copy') throw new UsageError(`--with cannot be used with --${kind}`);
+  if (kind === 'sentinel' || kind === 'copy' || kind === 'admin')
+    throw new UsageError(`--with cannot be used with --${kind}`);
   const names = list === 'none' ? [] : list.split(',').map((name) => name.trim());
   const unknown = names.find((name) => !FEATURES.includes(name));
   if (unknown !== undefined)

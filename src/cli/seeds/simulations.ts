@@ -11,13 +11,14 @@ import {
 } from '../../sim/seeded/runner.js';
 import { shrink } from '../../sim/seeded/shrink.js';
 import { SENTINEL_SIMULATION } from '../../sim/sentinel/run.js';
+import { adminSimulation } from '../../tools/admin/simulation/run.js';
 import { ClusterFollower } from '../../tools/copy/simulation/cluster-follower.js';
 import { COPY_SIMULATION } from '../../tools/copy/simulation/run.js';
 
 /** The options that the user gave. Each simulation draws the others from the seed, or has a default. */
 export interface SeedSetting
   extends Pick<RunOptions, 'primaries' | 'replicasEach' | 'chaosMs' | 'compat' | 'features'> {
-  readonly kind: 'cluster' | 'sentinel' | 'copy' | 'proxy' | 'search' | 'durability';
+  readonly kind: 'cluster' | 'sentinel' | 'copy' | 'admin' | 'proxy' | 'search' | 'durability';
 }
 
 export interface SeedReport extends Pick<RunResult, 'virtualMs' | 'counts' | 'allowances'> {
@@ -40,6 +41,7 @@ export const SIMULATIONS: Readonly<Record<SeedSetting['kind'], SeededSimulation>
   search: clusterSimulation({ search: 1, durability: DURABLE_SHARE }, FOLLOWER),
   durability: clusterSimulation({ durability: 1 }, FOLLOWER),
   copy: COPY_SIMULATION,
+  admin: adminSimulation(),
 };
 
 let compiledLua: WasmModule | undefined;

@@ -7,9 +7,9 @@ import { NONE } from '../../keyspace/entry.js';
 import type { Node } from '../../node/node.js';
 
 /** Returns the value of a string key, or null if the key does not exist. */
-export function readDirectly(node: Node, key: string): string | null {
+export function readDirectly(node: Node, key: string, index = 0): string | null {
   const bytes = Buffer.from(key);
-  const database = node.engine.database(0);
+  const database = node.engine.database(index);
   const entry = database.peekBytes(bytes, viewOf(bytes), 0, bytes.length);
   if (entry === NONE) return null;
   const from = database.valueOffset(entry);

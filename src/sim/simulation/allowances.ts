@@ -34,6 +34,7 @@ export const ALLOWANCES = {
   'unreported-cutover':    'reruns that needed --accept-loss because the copy was killed right after it had verified',
   'late-eviction':         'copies whose target evicted keys between their last check and their exit',
   'shifted-expiry':        'expiry times that MIGRATE shifted in the target of a copy',
+  'emptied-primary':       'CLUSTERDOWN replies because a node heard of an emptied primary before the new owner',
 } as const;
 
 export type Allowance = keyof typeof ALLOWANCES;

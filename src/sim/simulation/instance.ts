@@ -76,7 +76,7 @@ export class Instance implements Host, Party {
   luaModule(): WasmModule {
     const { lua } = this.machine.sim;
     if (lua === null) throw new Error('cannot run scripts: Simulation.lua is not set');
-    this.hasLua = true;
+    this.hasLua = this.machine.sim.runsScripts;
     return typeof lua === 'function' ? lua() : lua;
   }
 

@@ -62,6 +62,8 @@ export class Simulation {
   modules: readonly BuiltinModule[] = [];
   /** The Lua 5.1 module, or a function that loads it. Needed only if clients run scripts. */
   lua: WasmModule | (() => WasmModule) | null = null;
+  /** A script consumes virtual time by reading the clock. Without scripts, a long pipeline should not. */
+  runsScripts = true;
 
   constructor(
     readonly seed: number,

@@ -1,0 +1,64 @@
+/**
+ * Mutation test of the promise of `add-node`, `remove-node`, `rebalance` and `failover`. Each row takes out one rule. A
+ * seed of the simulation must then violate the row's point of the promise, and pass without the mutation.
+ *
+ *   node test/mutation/admin.mjs               all rows
+ *   node test/mutation/admin.mjs C4 handoff    rows whose name or file contains one of these words
+ */
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { pathToFileURL } from 'node:url';
+import { bundleWith } from './bundle.mjs';
+import { chosenRows, proveRows } from './exchange.mjs';
+
+const ENTRY = `
+  export { finish } from './src/cli/seeds/simulations.ts';
+  export { compileLua } from './src/server/lua-module.ts';
+  export { runSeed } from './src/sim/seeded/runner.ts';
+  export { adminSimulation } from './src/tools/admin/simulation/run.ts';
+`;
+const SEEDS = 40;
+
+const at = (operation, fault, step) => ({ operation, fault, step });
+const FAILOVER = 'manual failover';
+
+// biome-ignore format: a table
+const MUTATIONS = [
+  // point and name, file, original, replacement, the fault, and the first seed to try
+  // As in 0.7.0: a source that has become a replica is only forgotten.
+  ['C2-replica-is-only-forgotten', 'tools/admin/changes.ts',     'if (await finishOpenSlots(operator, survey, { searched, isNeeded', 'if (hasSlots && await finishOpenSlots(operator, survey, { searched, isNeeded', at('remove a primary', FAILOVER, 'MIGRATE'), 1],
+  ['C4-only-database-0',           'tools/admin/slot-keys.ts',   'new Set([0, ...used])',                          '[0]',                        at('rebalance', FAILOVER, 'MIGRATE'), 1, 'valkey-9'],
+  ['C2-no-functions',              'tools/admin/definitions.ts', 'if (present?.has(name)) continue;',              'continue;',                  at('rebalance', FAILOVER, 'MIGRATE'), 1],
+  ['C4-copy-replaced',             'tools/admin/slot-keys.ts',   'timeoutMs: 60_000, replaces: false',             'timeoutMs: 60_000, replaces: true', at('rebalance', FAILOVER, 'MIGRATE'), 1],
+  ['C4-replicas-not-paused',       'tools/admin/handoff.ts',     'if (isDurable(parseInfo(primary.info))) return work();', 'return work();',     at('remove a primary', FAILOVER, 'MULTI'), 5],
+  ['C5-long-pause',                'tools/admin/handoff.ts',     'const PAUSE_MS = 1000;',                         'const PAUSE_MS = 30_000;',   at('rebalance', 'kill of the tool', 'CLIENT PAUSE'), 1],
+];
+
+const directory = mkdtempSync(join(tmpdir(), 'sextet-mutations-'));
+
+async function load(row) {
+  const bundle = join(directory, `${row?.[0] ?? 'original'}.mjs`);
+  await bundleWith(row, ENTRY, bundle);
+  const { adminSimulation, compileLua, finish, runSeed } = await import(pathToFileURL(bundle).href);
+  const lua = compileLua();
+  return async (focus, seed, compat = 'redis-7.0') => {
+    const options = { seed, compat, features: ['key-by-key', 'databases'], lua: () => lua };
+    return (await finish(runSeed(adminSimulation(focus), options))).violation;
+  };
+}
+
+const original = await load(null);
+await proveRows(chosenRows(MUTATIONS, process.argv.slice(2)), async (row) => {
+  const [name, , , , focus, from, compat] = row;
+  const mutant = await load(row);
+  for (let seed = from; seed < from + SEEDS; seed++) {
+    const violation = await mutant(focus, seed, compat);
+    if (!violation?.invariant.startsWith(name.slice(0, 2))) continue;
+    if ((await original(focus, seed, compat)) !== null)
+      return { missedAs: `: seed ${seed} fails without the mutation` };
+    return { by: `seed ${seed}: ${violation.message.slice(0, 80)}` };
+  }
+  return { missedAs: '' };
+});
+rmSync(directory, { recursive: true });
