@@ -28,6 +28,7 @@
  *    proxy              beside nutcracker                 copy             beside a replica's full sync
  *    client             the CPU time of the redis-cli shim
  *    resharding         moving slots with redis-cli --cluster reshard
+ *    rebalance          `sextet rebalance` onto a fourth primary, beside redis-cli
  *    rest               the REST endpoint, beside a Node.js server that forwards through ioredis
  * Alone: embedded (the test API), stalls (event-loop stalls and their causes), field-expiry (the longest stall while a
  * million hash fields expire), explore (a search for faults over ten commands; needs Postgres).
@@ -81,6 +82,7 @@ import { SCRIPT_PLAN } from './scripts.mjs';
 import { measureSentinel } from './sentinel.mjs';
 import { HARD_CASES, measureHardCases } from './shapes/hard-cases.mjs';
 import { measureShapes, OPERATIONS, SHAPES } from './shapes/shapes.mjs';
+import { measureRebalance } from './rebalance.mjs';
 import { measureResharding } from './resharding.mjs';
 import { measureSlotMigration } from './slot-migration.mjs';
 import { measureThroughput, TESTS } from './throughput.mjs';
@@ -263,6 +265,7 @@ const measure = {
   embedded: (verdicts) => measureEmbedded({ rounds: size.starts, start }, verdicts),
   sentinel: (verdicts) => measureSentinel({ rounds }, verdicts),
   memory: (verdicts) => measureKeys({ keys: Number(options.keys ?? size.keys), start }, verdicts),
+  rebalance: (verdicts) => measureRebalance({ rounds }, verdicts),
   resharding: (verdicts) => measureResharding({ rounds }, verdicts),
   'slot-migration': (verdicts) => measureSlotMigration({ keys: Number(options.keys ?? size.keys), rounds }, verdicts),
   copy: (verdicts) => measureCopy({ keys: Number(options.keys ?? size.keys), rounds }, verdicts),

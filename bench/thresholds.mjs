@@ -75,6 +75,8 @@ const THRESHOLDS = [
   ['write during a save',      null,    10,    'ms'],
   ['growth',                   null,    1.5,   'growth of the cost with ten times the data, ours / valkey'],
   ['slot migration',           null,    1.2,   'time to move 4,096 slots under load, ours / valkey'],
+  ['rebalance few keys',       null,    0.33,  'time with 1,000 keys, ours / redis-cli on redis'],
+  ['rebalance many keys',      null,    1.0,   'time with 100,000 keys, ours / redis-cli on redis'],
   ['resharding',               null,    1.0,   'time of redis-cli --cluster reshard, ours / redis'],
   ['field expiry stall',       null,    5,     'ms of the slowest reply while hash fields expire'],
   ['copy',                     null,    1.5,   'time of sextet copy / time of a full sync, between two redis'],

@@ -295,6 +295,11 @@ export const PARTS = [
     release: ['--slots 30 --keys 200'],
     long: ['', '--kills'],
   }),
+  part('cluster-changes', 'rebalance and remove-node after kills, crashes and failovers', js('cluster/changes.mjs'), {
+    ci: ['--servers real --operations remove-node --faults failover-source'],
+    release: ['--servers ours,valkey --operations remove-node', '--servers real'],
+    long: ['--servers ours,real,valkey,redis8 --rounds 2'],
+  }),
   part('cluster-modern', 'migration and replacement beside Valkey and Redis 8', js('cluster/modern/run.mjs'), {
     release: ['--only passwords --family valkey-9'],
   }),
@@ -416,6 +421,7 @@ export const PARTS = [
     'test/mutation/durable-sim.mjs',
   ),
   part('mutations-copy', 'the simulator catches each removed safeguard of `sextet copy`', 'test/mutation/copy.mjs'),
+  part('mutations-admin', 'the simulator catches each removed rule of a cluster change', 'test/mutation/admin.mjs'),
   part('allocations', 'commands allocate nothing on the JavaScript heap', 'bench/allocations.mjs', {
     ci: ['--until INCR'],
   }),
