@@ -10,8 +10,7 @@ import { sendPongs } from '../heartbeat.js';
 import { forgetUnclaimedImports } from '../lost-slots.js';
 import type { Node, NodeId } from '../node-table.js';
 import { NEVER } from '../node-table.js';
-import { forgetHeldUpdates } from '../recent-imports.js';
-import { forgetImportsFrom } from '../recent-imports.js';
+import { forgetHeldUpdates, forgetImportsFrom } from '../recent-imports.js';
 import type { StepContext } from '../step.js';
 
 /** Records that a node is now a primary. */
