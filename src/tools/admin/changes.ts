@@ -351,7 +351,8 @@ export function removeNode(operator: Operator, removal: Removal): Promise<Survey
     const hasSlots = leaving.line?.role === 'primary' && leaving.line.slots.length > 0;
     // An earlier run may have made some nodes forget it.
     const staying = survey.nodes.filter(isReachable).filter((node) => node !== leaving);
-    if (!isReachable(leaving)) requireNoSlots(survey, leaving);
+    // A node that imports a slot lists it for the replaced owner until the migration is completed.
+    if (!isReachable(leaving) && survey.slotsCovered < SLOT_COUNT) requireNoSlots(survey, leaving);
     const canAgree = survey.slotsCovered === SLOT_COUNT || survey.nodes.every(isReachable);
     if (!(hasSlots ? await isReadyToMove(survey) : !canAgree || (await isCurrent(survey, staying)))) return AGAIN;
     requireOtherCopy(survey, leaving);

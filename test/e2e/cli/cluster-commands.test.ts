@@ -3,6 +3,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, expect, onTestFinished, test } from 'vitest';
 import { callOnce } from '../../support/client.mjs';
+import { formCluster } from '../../support/cluster.mjs';
 import { type Server, startServer, stopAll } from '../../support/launcher.mjs';
 import { CLI_PATH, RunningProcess } from './cli-runner.js';
 
@@ -91,6 +92,27 @@ test('nodes are added, removed and promoted by address, and a dry run moves no s
   expect(await sextet(`status ${at(replica)}`, { code: 1 })).toContain('degraded');
   await sextet(`failover ${at(replica)} --takeover`);
   expect(await ask(replica, 'CLUSTER NODES')).toMatch(/myself,master .* 0-16383/);
+});
+
+/** The source of slot 0 has crashed after its key has moved, and its replica has replaced it. */
+async function startAfterCrashOfSource() {
+  const [source, target, successor] = await startNodes(3);
+  await formCluster([[source, successor], [target]]);
+  await ask(target, `CLUSTER SETSLOT 0 IMPORTING ${await ask(source, 'CLUSTER MYID')}`);
+  await ask(source, `CLUSTER SETSLOT 0 MIGRATING ${await ask(target, 'CLUSTER MYID')}`);
+  const client = await target.connect();
+  await Promise.all([client.call('ASKING'), client.call('SET', KEY_IN_SLOT_0, 'value')]);
+  await source.stop('SIGKILL');
+  await ask(successor, 'CLUSTER FAILOVER TAKEOVER');
+  await expect.poll(() => ask(target, 'CLUSTER NODES')).toContain(' 1-8191');
+  return { source, target, successor };
+}
+
+test('remove-node removes a crashed source that has been replaced, and completes its open slot', async () => {
+  const { source, target } = await startAfterCrashOfSource();
+  await sextet(`remove-node ${at(source)} --cluster ${at(target)}`);
+  expect(await ask(target, `GET ${KEY_IN_SLOT_0}`)).toBe('value');
+  expect(await ask(target, 'CLUSTER NODES')).not.toContain(`${at(source)}@`);
 });
 
 test('failover promotes the replica of a dead server only with --force, and logs --follow prints new lines', async () => {
