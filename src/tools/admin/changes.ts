@@ -14,7 +14,7 @@ import type { Endpoint } from '../net/access.js';
 import { SLOT_COUNT } from '../plan.js';
 import { layoutDisputesOf } from '../topology.js';
 import type { Progress } from '../up/manager.js';
-import { UserError } from '../user-error.js';
+import { counted, UserError } from '../user-error.js';
 import { awaitRunningMoves } from './atomic-move.js';
 import { copyLibraries, missingIndexes } from './definitions.js';
 import { type FailoverMode, failOver, replicaToPromote } from './failover.js';
@@ -155,6 +155,15 @@ async function move(operator: Operator, survey: Survey, transfers: readonly Tran
   const { signal } = operator;
   await runTransfers(survey, transfers, { signal, onProgress: (done, total) => operator.onProgress?.(done, total) });
   for (const [to, from] of new Map(toNew.map((one) => [one.to, one.from]))) await awaitIndexes(operator, from, to);
+  for (const to of new Set(transfers.map((one) => one.to))) await reportEvictions(operator, to);
+}
+
+/** A full target with an eviction policy accepts every key, and deletes others. */
+async function reportEvictions({ progress }: Operator, node: ReachableNode): Promise<void> {
+  if (fieldOf(node.info, 'maxmemory') === '0') return;
+  const count = Number((await infoOf(node, 'stats')).get('evicted_keys')) - Number(fieldOf(node.info, 'evicted_keys'));
+  if (count > 0)
+    progress.note(`${node.member.name} has reached maxmemory, and evicted ${counted(count, 'key', 'keys')} meanwhile.`);
 }
 
 async function copyFunctions({ progress }: Operator, from: ReachableNode, to: CommandTarget): Promise<void> {
@@ -217,8 +226,13 @@ function weightsOf(survey: Survey, given: readonly Weight[], progress: Progress)
       progress.note(`${node.member.name} is a replica of ${primary.member.name}, so its weight 0 has no effect.`);
     else if (isReachable(primary) && primary.line.role === 'primary')
       for (const { id } of [primary, ...replicasOf(survey, primary)]) weights.set(id, weight);
-    else if (weight > 0)
-      throw new NodeDown(`${primary.member.name} is not a reachable primary, so it cannot have slots`);
+    else {
+      // Redis 7.0 does not say which replica has replaced a primary.
+      const problem = `${primary.member.name} is not a reachable primary`;
+      const advice = 'If a replica has replaced it, give its weight to that node';
+      if (weight > 0) throw new NodeDown(`${problem}, so it cannot have slots. ${advice}`);
+      progress.note(`${problem}, so its weight 0 has no effect. ${advice}.`);
+    }
   }
   if (primariesOf(survey).some(({ id }) => weights.get(id) !== 0)) return weights;
   throw new Refusal('At least one weight must be above 0');

@@ -21,7 +21,7 @@ async function sextet(line: string, { code = 0, input = '' } = {}): Promise<stri
   const running = start(line);
   running.child.stdin?.end(input);
   expect(await running.ended, `${line}\n${running.out}${running.err}`).toBe(code);
-  return running.out;
+  return running.out + running.err;
 }
 
 test('each --cluster command has its effect on the nodes', async () => {
@@ -113,6 +113,25 @@ test('remove-node removes a crashed source that has been replaced, and completes
   await sextet(`remove-node ${at(source)} --cluster ${at(target)}`);
   expect(await ask(target, `GET ${KEY_IN_SLOT_0}`)).toBe('value');
   expect(await ask(target, 'CLUSTER NODES')).not.toContain(`${at(source)}@`);
+});
+
+test('rebalance says where the weight of a replaced primary belongs', async () => {
+  const { source, target } = await startAfterCrashOfSource();
+  const rebalance = (weight: number, code: number) =>
+    sextet(`rebalance ${at(target)} --weight ${at(source)}=${weight} --dry-run`, { code });
+  for (const output of [await rebalance(2, 1), await rebalance(0, 0)])
+    expect(output).toContain('If a replica has replaced it, give its weight to that node');
+});
+
+test('remove-node reports the keys that a full target evicts', async () => {
+  const [source, target] = await startNodes(2);
+  await formCluster([[source], [target]]);
+  const value = 'x'.repeat(100_000);
+  for (let i = 0; i < 30; i++) await ask(source, `SET ${KEY_IN_SLOT_0}${i} ${value}`);
+  const usedBytes = Number(/used_memory:(\d+)/.exec(await ask(target, 'INFO memory'))?.[1]);
+  await ask(target, `CONFIG SET maxmemory ${usedBytes + 1_000_000} maxmemory-policy allkeys-lru`);
+  const output = await sextet(`remove-node ${at(source)}`);
+  expect(output).toContain(`${at(target)} has reached maxmemory, and evicted`);
 });
 
 test('failover promotes the replica of a dead server only with --force, and logs --follow prints new lines', async () => {
