@@ -20,7 +20,7 @@ export class ReplicaClient {
     readonly connection: Connection,
   ) {}
 
-  /** Reads and acknowledges the snapshot. */
+  /** Reads the snapshot. The caller acknowledges it. */
   static async connect(session: Session, primary: NodeProcess): Promise<ReplicaClient> {
     session.expect(
       'REPLCONF gets OK. PSYNC gets +FULLRESYNC and an RDB snapshot.',
@@ -37,7 +37,6 @@ export class ReplicaClient {
     replica.snapshotSize = Number(size);
     replica.streamAt = header.length + replica.snapshotSize;
     await replica.receives(() => replica.received.length >= replica.streamAt, 'end of the snapshot');
-    replica.acknowledge(replica.streamAt);
     return replica;
   }
 

@@ -503,6 +503,14 @@ export const OTHER = {
     ),
     also: [['cluster', '      });\n', '      }); this.replication.onLost = () => this.data.clear();']],
   },
+  'keys dropped at each attempt to connect': {
+    ...inReplication(
+      'this.#isStreaming = false;',
+      'this.#isStreaming = false; this.data?.clear();',
+      /keeps its keys while it reconnects/,
+    ),
+    also: [['cluster', '      });\n', '      }); this.replication.data = this.data;']],
+  },
   'no retry after an error': inReplication(
     "if (first.startsWith('-'))",
     "if (first.startsWith('-')) this.close(); if (first.startsWith('-'))",

@@ -87,6 +87,16 @@ export const OWN_CLUSTER_OTHER = {
     /still has its keys/,
   ),
   'keys dropped to reconnect': droppedKeys('this.#isStreaming = false;', /the replica has lost them/),
+  'a copy that GETACK ends': replication(
+    "if (name === 'REPLCONF')",
+    "if (name !== 'SET') this.hasSynced = true; if (name === 'REPLCONF')",
+    /dies before the PING.*asked for votes/,
+  ),
+  'a copy that overwrites nothing': cluster(
+    'this.data.set(args[0], args[1])',
+    'this.data.set(args[0], (this.replication.hasSynced ? null : this.data.get(args[0])) ?? args[1])',
+    /got "old" instead of "1".*the replica is at fault/,
+  ),
   'synchronized with the former primary': staleSync('this.replication?.hasSynced', /left A1 for A2.*asked for votes/),
   'synchronized as a former primary': staleSync(
     'this.myself.primaryId === null',
@@ -119,6 +129,11 @@ export const OWN_CLUSTER_OTHER = {
     ),
     also: [['../starter/js/replicas', "this.send(['PING'])", "this.#append(['PING'])"]],
   },
+  'a copy taken for acknowledged': replicas(
+    "this.send(['PING']);",
+    "this.send(['PING']); this.#acknowledged.set(socket, this.#offset);",
+    /acknowledged none of the SETs.*got "1" instead of "0"/,
+  ),
   'WAIT that counts the start of a write': replicas(
     'this.#lastWriteOffset = this.#offset',
     'this.#lastWriteOffset = this.#offset - 1',

@@ -198,9 +198,11 @@ export const RULES = [
   [
     'Keep your keys and stay synchronized',
     'keys dropped when the connection is lost',
+    'keys dropped at each attempt to connect',
     'keys dropped to reconnect',
     'no candidate once disconnected',
   ],
+  ['A new copy overwrites the keys', 'a copy that overwrites nothing'],
   ['If you drop them when it begins, you must wait for its end', 'keys dropped for a second copy'],
   ['your replication offset in every header', 'a replica sends its own claim', 'a wrong replOffset'],
   ['When your primary is a voter with the flag `fail`', 'an election without slots', 'an election after PFAIL'],
@@ -320,12 +322,19 @@ export const RULES = [
   ['A primary has one stream for all of its replicas', 'a copy that the other replicas miss'],
   ['and an empty snapshot', 'a snapshot that is no RDB file', 'keys after a longer snapshot'],
   ['Add a SET for each of your keys to the stream, then a PING', 'a PING before the keys', 'no PING after the keys'],
+  ['and later each SET of a client', 'writes not sent', limit('a write that overtakes a copy')],
   [
     'synchronized only when that PING arrives',
     'an election before the copy is complete',
+    'a copy that GETACK ends',
     limit('It then interrupts no copy'),
   ],
-  ['has reached the end of the last SET', 'WAIT that counts the start of a write', 'WAIT that overlooks the copy'],
+  [
+    'has reached the end of the last SET',
+    'WAIT that counts the start of a write',
+    'WAIT that overlooks the copy',
+    'a copy taken for acknowledged',
+  ],
   ['Reply when there are enough, or after the timeout', 'WAIT that does not wait', 'a timeout of 0 taken for a limit'],
   ['Serve other connections meanwhile', 'WAIT that blocks other clients'],
   [

@@ -37,30 +37,39 @@ async function checkSentCopy(session: Session, node: NodeProcess): Promise<'in t
   const keys = Array.from({ length: KEY_COUNT }, (_, i) => `${node.pickKey().key}${i}`);
   for (const key of keys) await node.mustReply(`SET ${key} one`, 'OK');
   const replica = await ReplicaClient.connect(session, node);
+  const isStreamed = replica.snapshotSize === EMPTY_SNAPSHOT.length;
+  // The first ACK would correct a primary that has taken its own copy for acknowledged.
+  if (isStreamed) await mustNotCount(session, node);
+  replica.acknowledge(replica.streamAt);
   session.expect(
     'The copy has every key of the primary. After a snapshot of 18 bytes, a PING follows the last key.',
     'The grader is the replica here, so the primary is at fault. A replica can win an election once it has that PING ' +
       'or a longer snapshot, and would lack any key that comes later.',
   );
-  const isStreamed = replica.snapshotSize === EMPTY_SNAPSHOT.length;
   const copyEnd = () => (isStreamed ? replica.received.search(/\$4\r\nPING\r\n/i) : replica.streamAt);
   await replica.receives(() => copyEnd() >= 0, 'PING');
   const copy = replica.received.slice(0, copyEnd());
   for (const key of keys) session.check(copy.includes(key) || `The copy ends without the key ${key}.`);
   if (!isStreamed) return 'in the snapshot';
 
+  await mustNotCount(session, node);
+  await checkTwoReplicas(session, node, replica);
+  return 'in the stream';
+}
+
+async function mustNotCount(session: Session, node: NodeProcess): Promise<void> {
   session.expect(
     'The new replica has acknowledged none of the SETs of its copy, so WAIT does not count it.',
     'A replica counts only when its REPLCONF ACK has reached the last write. The SETs of a copy count as writes.',
   );
   await node.mustReply(`WAIT 1 ${WAIT_MS}`, '0');
-  await checkTwoReplicas(session, node, replica);
-  return 'in the stream';
 }
 
 /** There is one WAIT, because the GETACKs of repeated ones would make up for bytes that a replica has missed. */
 async function checkTwoReplicas(session: Session, node: NodeProcess, first: ReplicaClient): Promise<void> {
-  const replicas = [first, await ReplicaClient.connect(session, node)];
+  const second = await ReplicaClient.connect(session, node);
+  second.acknowledge(second.streamAt);
+  const replicas = [first, second];
   session.expect(
     'Two replicas acknowledge every byte that they receive, so WAIT 2 returns 2.',
     'The offset counts the bytes of one stream. A replica that misses some, such as the copy for another, stays ' +
@@ -98,7 +107,7 @@ class Copies {
     await this.follow(A, 100);
     await this.sendCopy(A);
     this.sources.get(A)!.disconnect();
-    await this.dieDuringCopy(A);
+    await this.dieDuringCopy(A, '1');
     // A node that has dropped its keys for the new copy is safe too, as long as it waits for the end of that copy.
     if (!(await asksForVotes(session, B, A.currentEpoch))) await this.sendCopy(A);
     await failOver(session, A, this.sources.get(A)!, [B, C]);
@@ -135,6 +144,10 @@ class Copies {
     await this.mustWaitForCopy(A2, 'Your node has restarted as a replica');
     await this.sendCopy(A2);
     await failOver(session, A2, this.sources.get(A2)!, [B, C]);
+    await this.mustHaveCopy(
+      'Your node has the values of the last copy from A2.',
+      'The grader sent the keys, so the replica is at fault. A new copy overwrites the keys of an earlier one.',
+    );
     session.expect(
       'Your node dropped its keys when it started as a replica.',
       'A key that the primary does not have would reappear after a failover.',
@@ -173,7 +186,7 @@ class Copies {
   }
 
   private async mustWaitForCopy(primary: Peer, event: string): Promise<void> {
-    await this.dieDuringCopy(primary);
+    await this.dieDuringCopy(primary, 'old');
     this.session.expect(
       `${event}, and ${primary.name} dies before the PING that ends the copy. Your node starts no election.`,
       'The winner would replace all keys of the shard with a few. After a snapshot of 18 bytes, a replica has ' +
@@ -182,10 +195,11 @@ class Copies {
     await mustNotAsk(this.session, this.peers.B, primary.currentEpoch);
   }
 
-  private async dieDuringCopy(primary: Peer): Promise<void> {
+  /** A client's WAIT can put a GETACK into a copy, and only PING ends the copy. */
+  private async dieDuringCopy(primary: Peer, firstValue: string): Promise<void> {
     const { B } = this.peers;
     const source = this.openSource(primary);
-    await source.send(`SET ${this.tag}first 1`);
+    await source.send(`SET ${this.tag}first ${firstValue}`, GETACK);
     await B.settle();
     primary.isSilent = source.isLoading = true;
     source.disconnect();

@@ -268,6 +268,11 @@ async function checkReplacedPrimary(session: Session): Promise<void> {
   await takeOver(A, node);
   await node.mustReply(`SET ${key} one`, `-MOVED ${slot} ${A.address}`);
   await source.replicate(`SET ${key}new one`);
+  // Without this wait, the election could end before the node reconnects and has a chance to drop its keys.
+  session.expect('A closes the replication connection. Your node connects again.', 'A may only have restarted.');
+  source.isLoading = true;
+  source.disconnect();
+  await source.awaitRefusal();
   await failOver(session, A, source, [B, C]);
   session.expect('Your node dropped its own keys when it was replaced.', STALE_KEYS);
   await node.mustReply(`GET ${key}`, '(nil)');

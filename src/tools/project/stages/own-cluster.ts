@@ -193,6 +193,7 @@ async function checkWait(session: Session, shard: Shard): Promise<void> {
   const primary = shard.owner;
   await shard.write();
   const replica = await ReplicaClient.connect(session, primary);
+  replica.acknowledge(replica.streamAt);
   session.expect(
     'The stream has each SET of a client, with the same bytes.',
     'The grader is the replica here, so the primary is at fault.',
