@@ -296,7 +296,7 @@ export const PARTS = [
     long: ['', '--kills'],
   }),
   part('cluster-changes', 'rebalance and remove-node after kills, crashes and failovers', js('cluster/changes.mjs'), {
-    ci: ['--servers real --operations remove-node --faults failover-source'],
+    ci: ['--servers real,valkey --operations remove-node --faults failover-source'],
     release: ['--servers ours,valkey --operations remove-node', '--servers real'],
     long: ['--servers ours,real,valkey,redis8 --rounds 2'],
   }),

@@ -13,6 +13,7 @@
 import { isDurable } from '../../client/durability.js';
 import { parseInfo } from '../../client/info.js';
 import type { Argument } from '../net/batch.js';
+import { sleep } from '../net/client-host.js';
 import { rangesOf, slotsIn } from '../plan.js';
 import { UserError } from '../user-error.js';
 import {
@@ -109,18 +110,21 @@ export async function withoutManualFailover<T>(
 ): Promise<T> {
   // A durable primary would hold every write until its replicas go on.
   if (isDurable(parseInfo(primary.info))) return work();
+  const { host } = primary.connection;
+  let isPaused = false;
   try {
-    const { host } = primary.connection;
     for (let attempt = 1; ; attempt++) {
       const pausedAt = host.monotonicMs();
-      await Promise.all(replicas.map((node) => ask(node, 'CLIENT', 'PAUSE', PAUSE_MS, 'WRITE')));
-      if (replicas.length > 0) await ask(primary, ...EMPTY_WRITE);
+      const pauses = await Promise.all(replicas.map((node) => ask(node, 'CLIENT', 'PAUSE', PAUSE_MS, 'WRITE')));
+      isPaused = !pauses.every(isError);
+      if (isPaused) await ask(primary, ...EMPTY_WRITE);
       if (await isReplica(primary)) throw new UserError(`${primary.member.name} has become a replica`);
       // If this process or a node has stalled, the pause may be over.
       if (host.monotonicMs() - pausedAt < PAUSE_MS / 2 || attempt === MAX_PAUSES) return await work();
     }
   } finally {
-    await Promise.allSettled(replicas.map((node) => ask(node, 'CLIENT', 'UNPAUSE')));
+    const replies = await Promise.all(replicas.map((node) => ask(node, 'CLIENT', 'UNPAUSE').catch(() => null)));
+    if (isPaused && replies.some(isError)) await sleep(host, PAUSE_MS);
   }
 }
 

@@ -164,13 +164,13 @@ export async function leaveCluster(survey: Survey, leaving: SurveyedNode, progre
   }
   if (orphans.length > 0) await waitForAgreement(others);
   progress.step(`removing ${member.name} from the other nodes`);
-  const remove = async (): Promise<void> => {
-    await Promise.all(others.slice(1).map((node) => forget(node, id)));
-    const reset = isReachable(leaving) ? [send(leaving, 'CLUSTER', 'RESET', 'SOFT')] : [];
-    await Promise.all([...others.slice(0, 1).map((node) => forget(node, id)), ...reset]);
-  };
+  const tellMost = (): Promise<unknown> => Promise.all(others.slice(1).map((node) => forget(node, id)));
   const primary = primariesOf(survey).find((node) => node.id === leaving.line?.primaryId);
-  await (primary && isReachable(leaving) ? withoutManualFailover(primary, [leaving], remove) : remove());
+  // A replica that is promoted now would take its shard's slots along. Afterwards it gets no votes.
+  await (primary && isReachable(leaving) ? withoutManualFailover(primary, [leaving], tellMost) : tellMost());
+  // This must follow the pause: Valkey 9.1 aborts if a paused replica is reset.
+  const reset = isReachable(leaving) ? [send(leaving, 'CLUSTER', 'RESET', 'SOFT')] : [];
+  await Promise.all([...others.slice(0, 1).map((node) => forget(node, id)), ...reset]);
   // A handshake that was in progress adds the node again.
   await waitUntil(others[0], `the nodes to forget ${member.name}`, async () => {
     const views = await Promise.all(others.map(viewOf));
