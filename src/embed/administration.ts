@@ -34,7 +34,7 @@ export class Administration {
   constructor(private readonly cluster: AdministeredCluster) {}
 
   async addNode(node: TestClusterNode, primary: TestClusterNode | undefined): Promise<void> {
-    const role = { replica: false, replicaOf: primary?.id ?? null };
+    const role = { replica: false, replicaOf: primary?.id ?? null, keepsId: true };
     await this.run((operator, host) => addNode(operator, endpointOf(node, host), role), { changed: node });
   }
 

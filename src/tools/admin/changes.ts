@@ -23,6 +23,7 @@ import {
   introduce,
   leastReplicatedPrimary,
   leaveCluster,
+  renewId,
   replicate,
   requireNoSlots,
   requireSameDurability,
@@ -268,6 +269,8 @@ export interface Role {
   /** Replicates the primary that has the fewest replicas. */
   readonly replica: boolean;
   readonly replicaOf: string | null;
+  /** The caller has created the node, and relies on its ID. */
+  readonly keepsId?: boolean;
 }
 
 /**
@@ -324,6 +327,8 @@ async function join(
     throw new Refusal(`${node.member.name} already belongs to a cluster. Use CLUSTER RESET to remove it`);
   if (content !== null) throw new Refusal(`${node.member.name} has keys or slots. Only an empty node can be added`);
 
+  const isListed = survey.views.some((view) => view.lines.has(viewer));
+  if (!hasJoined && !isListed && !role.keepsId) await renewId(node, operator.progress);
   operator.progress.step(`introducing ${node.member.name} to the other nodes`);
   await introduce(node, others);
   if (primary !== null) {

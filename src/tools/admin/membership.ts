@@ -2,7 +2,7 @@
 import { lookup } from 'node:dns/promises';
 import type { NodeLine } from '../../client/cluster-nodes.js';
 import { isDurable, isOutOfSync } from '../../client/durability.js';
-import { keyCountsOf, parseInfo } from '../../client/info.js';
+import { fieldOf, keyCountsOf, parseInfo } from '../../client/info.js';
 import { ReplyError } from '../../resp/reply-reader.js';
 import { untilReplicasListed } from '../up/listed-replicas.js';
 import type { Progress } from '../up/manager.js';
@@ -15,6 +15,7 @@ import {
   ask,
   type CommandTarget,
   infoOf,
+  isError,
   NodeDown,
   primariesOf,
   Refusal,
@@ -70,6 +71,16 @@ export async function contentOf(
   if (lines.size > 1) return 'peers';
   if (keyCountsOf(parseInfo(node.info)).size > 0 || Number(await ask(node, 'DBSIZE')) > 0) return 'keys';
   return lines.get(viewer)?.slots.length === 0 ? null : 'slots';
+}
+
+/**
+ * Gives a new ID to an empty node that has been in a cluster. The nodes ban a forgotten ID for a minute. Since Redis 7.2
+ * they gossip that ban, and so would remove the node again just after it has joined.
+ */
+export async function renewId(node: CommandTarget, progress: Progress): Promise<void> {
+  if (fieldOf(String(await send(node, 'CLUSTER', 'INFO')), 'cluster_current_epoch') === '0') return;
+  if (!isError(await ask(node, 'CLUSTER', 'RESET', 'HARD')))
+    progress.note(`${node.member.name} has been in a cluster before, and gets a new ID.`);
 }
 
 /** Introduces a node to each member that it does not know or that does not know it, and waits until all agree. */

@@ -94,6 +94,18 @@ test('nodes are added, removed and promoted by address, and a dry run moves no s
   expect(await ask(replica, 'CLUSTER NODES')).toMatch(/myself,master .* 0-16383/);
 });
 
+test('a removed node returns with a new ID, so that the gossip about its ban does not remove it again', async () => {
+  const startNode = () => startServer({ config: { ...config, compat: 'redis-8' } });
+  const [a, b, replica] = await Promise.all([startNode(), startNode(), startNode()]);
+  await formCluster([[a, replica], [b]]);
+  const bannedId = await ask(replica, 'CLUSTER MYID');
+  await sextet(`remove-node ${at(replica)}`);
+  await sextet(`add-node ${at(replica)} --cluster ${at(a)} --replica`);
+  const id = await ask(replica, 'CLUSTER MYID');
+  expect(id).not.toBe(bannedId);
+  for (const node of [a, b]) expect(await ask(node, 'CLUSTER NODES')).toContain(id);
+});
+
 /** The source of slot 0 has crashed after its key has moved, and its replica has replaced it. */
 async function startAfterCrashOfSource() {
   const [source, target, successor] = await startNodes(3);

@@ -147,7 +147,8 @@ class Script {
       await this.perform({
         name: replicaOf === null ? 'add a primary' : 'add a replica',
         sides: [machine, first],
-        work: (operator, endpointOf) => addNode(operator, endpointOf(machine), { replica: false, replicaOf }),
+        work: (operator, endpointOf) =>
+          addNode(operator, endpointOf(machine), { replica: false, replicaOf, keepsId: true }),
         isDone: () => members.every((one) => isKnown(one, id)) && world.primaryOf(machine) === world.primaryOf(first),
       });
     }
