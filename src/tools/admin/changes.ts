@@ -208,9 +208,14 @@ export async function rebalance(operator: Operator, given: readonly Weight[], is
     else if (await finishOpenSlots(counting, survey, {})) return AGAIN;
     const transfers = planRebalance(owners, ({ id }) => byId.get(id) ?? 1);
     if (isDryRun) onPlan(transfers, false);
-    if (isDryRun || transfers.length === 0) return moved.size;
-    await move(counting, survey, transfers);
-    return AGAIN;
+    else if (transfers.length > 0) {
+      await move(counting, survey, transfers);
+      return AGAIN;
+    }
+    for (const { id, failure } of survey.nodes)
+      if (failure !== null && survey.views.some(({ lines }) => lines.get(id ?? '')?.role === 'primary'))
+        operator.progress.note(`${failure}\nThis primary gets no slots while it is down.`);
+    return moved.size;
   });
 }
 

@@ -135,6 +135,13 @@ test('rebalance says where the weight of a replaced primary belongs', async () =
     expect(output).toContain('If a replica has replaced it, give its weight to that node');
 });
 
+test('rebalance names an empty primary that is down', async () => {
+  const [owner, empty] = await startNodes(2);
+  await formCluster([[owner], [empty]], { owners: 1 });
+  await empty.stop('SIGKILL');
+  expect(await sextet(`rebalance ${at(owner)}`)).toMatch(new RegExp(`${at(empty)} .*\nThis primary gets no slots`));
+});
+
 test('remove-node reports the keys that a full target evicts', async () => {
   const [source, target] = await startNodes(2);
   await formCluster([[source], [target]]);
