@@ -35,7 +35,7 @@ export interface ConnectionOptions<Where extends ServerAddress = ServerAddress> 
   readonly silenceMs?: number;
   /**
    * The deadline for every step up to a usable connection: TCP, TLS, the login and `prepare`. The connection closes
-   * when it passes. With `silenceMs`, that limit applies to the replies instead. Default: 10 seconds.
+   * when it passes. Default: 10 seconds.
    */
   readonly connectTimeoutMs?: number;
   /** The first requests, such as a check of the server's identity. The connection closes if this rejects. */
@@ -106,7 +106,6 @@ export class Connection<Where extends ServerAddress = Address> {
     this.silenceMs = silenceMs;
     this.transport = host.dial(address, tls, {
       onUp: (certificateExpiresAt) => {
-        if (Number.isFinite(silenceMs)) this.deadline?.cancel();
         Object.assign(this, { isUp: true, certificateExpiresAt });
         onUp();
       },
