@@ -123,6 +123,13 @@ async function checkFaults(checks) {
     }),
   );
   for (const corruption of CORRUPTIONS) await checks.check(corruption.name, () => expectCaught([corruption]));
+  // Redis accepts QUIT without a password.
+  await checks.check('MONITOR is accepted without a password', () =>
+    withScript(`exec ${REDIS} "$1" --rename-command monitor '' --rename-command quit monitor`, async (server) => {
+      const { all } = await conformance([...server, '--only', 'passwords']);
+      expectMatch(all, /FAILED +no password for SUBSCRIBE, MONITOR and SYNC\n.* 1 failed\n$/s, 'the output');
+    }),
+  );
   for (const name of Object.keys(FAULTS)) {
     await checks.check(`a wrong reply in ${name}`, async () => {
       const { code, all } = await conformance(['--only', name, '--server', FAULTY_SERVER], { SEXTET_FAULT: name });
@@ -145,11 +152,14 @@ async function checkUrl(checks) {
   checks.heading('--url');
   await checks.check('keys that DBSIZE and INFO do not count are refused and kept', () =>
     withServer({ kind: 'real' }, async ({ port }, client) => {
-      await client.call('SET', 'lru:session', 'v');
       const hidden = [{ after: /dbsize/i, reply: [':1', ':0'] }, { reply: ['keys=1', 'keys=0'] }];
-      const { code, all } = await withRelay(port, hidden, (url) => conformance(['--url', url]));
-      expectMatch(all, /database 0 has keys, such as "lru:session"/, 'the refusal');
-      expectSame([code, await client.call('GET', 'lru:session')], [1, 'v'], 'the exit code and the key');
+      for (const db of [0, 9]) {
+        await client.call('SELECT', db);
+        await client.call('SET', 'lru:session', 'v');
+        const { code, all } = await withRelay(port, hidden, (url) => conformance(['--url', url]));
+        expectMatch(all, new RegExp(`database ${db} has keys, such as "lru:session"`), 'the refusal');
+        expectSame([code, await client.call('GETDEL', 'lru:session')], [1, 'v'], 'the exit code and the key');
+      }
     }),
   );
   await checks.check('the server that INFO names decides the replies', () =>
@@ -167,7 +177,7 @@ async function checkUrl(checks) {
       );
       expectMatch(
         all,
-        / 8 +the client crashes on the reply to COMMAND DOCS\n\n\d+ passed, 0 failed, 8 not run/,
+        / 9 +the client crashes on the reply to COMMAND DOCS\n\n\d+ passed, 0 failed, 9 not run/,
         'the summary',
       );
     }),

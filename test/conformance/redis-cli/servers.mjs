@@ -230,7 +230,6 @@ async function whyNotEmpty(connection) {
     if (selected !== 'OK')
       return /^NOPERM/.test(selected?.message) && !/^# Keyspace/m.test(info) ? selected.message : null;
     if ((await connection.tryCall('DBSIZE')) > 0) return hasKeys(db);
-    if (db !== 0 && db !== OTHER_DB) continue;
     for (const pattern of [...OWN_KEYS, '*']) {
       const [key] = await keysMatching(connection, pattern).catch((error) => {
         if (error instanceof ReplyError) return [];

@@ -161,9 +161,9 @@ class Session {
     return run;
   }
 
-  async #connect() {
+  async #connect(address = this.address) {
     this.#signal.throwIfAborted();
-    const connection = await settingUp(() => connect(this.address));
+    const connection = await settingUp(() => connect(address));
     this.#connections.push(connection);
     return connection;
   }
@@ -196,8 +196,8 @@ class Session {
    * Opens a connection for what the client does not show, such as the difference between a push and an array. Returns a
    * function that sends a command, unless that is null, and compares the next frames with strings or patterns.
    */
-  async wire(protocol) {
-    const connection = await this.#connect();
+  async wire(protocol, address = this.address) {
+    const connection = await this.#connect(address);
     let request;
     const exchange = async (command, ...frames) => {
       if (command !== null) {

@@ -52,6 +52,12 @@ export const PASSWORDS = {
       ['set cli:k stolen', REFUSED],
       ['ping', REFUSED],
     ]),
+    // Servers often handle these commands apart from the others. Some clients keep listening after the refusal.
+    check('no password for SUBSCRIBE, MONITOR and SYNC', async (t) => {
+      const wire = await t.wire('-2', { ...t.address, password: undefined });
+      await wire('GET cli:k', `-${NO_AUTH}\r\n`);
+      for (const command of ['SUBSCRIBE cli:news', 'MONITOR', 'SYNC']) await wire(command, /^-/);
+    }),
     login('-a', (password) => ({ args: `-a ${password}` })),
     login('-a with -3', (password) => ({ args: `-3 -a ${password}` })),
     login('REDISCLI_AUTH', (password) => ({ env: { REDISCLI_AUTH: password } })),

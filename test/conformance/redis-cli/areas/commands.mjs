@@ -5,6 +5,8 @@ import { check, prints } from '../session.mjs';
 
 const WRONG_TYPE = 'WRONGTYPE Operation against a key holding the wrong kind of value';
 const NOT_INTEGER = 'ERR value is not an integer or out of range';
+/** The TTL of a key that was given 70,000 seconds. The time that passes during a check may change the last digits. */
+const TTL = /^\(integer\) (70000|69\d{3})$/;
 const ALL_BYTES = Buffer.from(Array.from({ length: 256 }, (_, i) => i));
 
 /** A check of the lines that one connection sends, each with its reply as a terminal shows it. */
@@ -44,11 +46,23 @@ export const COMMANDS = {
       ['set cli:k v', 'OK'],
       ['ttl cli:k', '(integer) -1'],
       ['expire cli:k 70000', '(integer) 1'],
-      // The time that passes during the check may change the last digits.
-      ['ttl cli:k', /^\(integer\) (70000|69\d{3})$/],
+      ['ttl cli:k', TTL],
       ['pttl cli:k', /^\(integer\) (70000000|69\d{6})$/],
+      ['pexpire cli:k 70000000', '(integer) 1'],
+      ['ttl cli:k', TTL],
       ['expire cli:none 5', '(integer) 0'],
       ['ttl cli:none', '(integer) -2'],
+    ]),
+    lines('SET with EX, PX, NX and XX', [
+      ['set cli:k never xx', '(nil)'],
+      ['set cli:k first nx ex 70000', 'OK'],
+      ['set cli:k never nx', '(nil)'],
+      ['get cli:k', '"first"'],
+      ['ttl cli:k', TTL],
+      ['set cli:k second xx', 'OK'],
+      ['ttl cli:k', '(integer) -1'],
+      ['set cli:k third px 70000000', 'OK'],
+      ['ttl cli:k', TTL],
     ]),
     check('a key expires', async (t) => {
       await t.given('SET cli:k v', 'SET cli:stays v');
@@ -67,6 +81,10 @@ export const COMMANDS = {
     check('-e exits with 1 after an error', async (t) => {
       await t.prints('-e incr cli:k', NOT_INTEGER, { given: ['SET cli:k v'], code: 1 });
       await t.prints('-e get cli:k', 'v');
+    }),
+    check('a key of another type', async (t) => {
+      await t.given('SET cli:k v', 'RPUSH cli:l a');
+      for (const line of ['get cli:l', 'rpush cli:k a']) await t.prints(line, WRONG_TYPE);
     }),
     prints('an unknown command', 'nosuch a', "ERR unknown command 'nosuch', with args beginning with: 'a' "),
     prints('a wrong number of arguments', 'get', "ERR wrong number of arguments for 'get' command"),
@@ -175,6 +193,10 @@ export const TRANSACTIONS = {
       ['exec', '(error) ERR EXEC without MULTI'],
       ['discard', '(error) ERR DISCARD without MULTI'],
     ]),
+    // Valkey has other texts than Redis.
+    prints('MULTI and WATCH are refused in a transaction', '--no-raw', /^OK\n(\(error\) ERR (?!unknown).*\n){2}OK$/, {
+      input: 'multi\nmulti\nwatch cli:k\ndiscard\n',
+    }),
     dialogue('a refused command aborts the transaction', [
       ['multi', 'OK'],
       ['set cli:k v', 'QUEUED'],

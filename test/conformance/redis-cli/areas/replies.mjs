@@ -9,6 +9,8 @@ const DATA = {
   'cli:h': ['HSET cli:h f v'],
   'cli:u': ['SADD cli:u m'],
   'cli:z': ['ZADD cli:z 1.5 m'],
+  // A 32-bit float cannot hold this score, and each server prints the same digits for it.
+  'cli:d': ['ZADD cli:d 16777217.5 m'],
   'cli:i': ['ZADD cli:i -inf m'],
 };
 const dataOf = (line) => (line.match(/cli:\w+/g) ?? []).flatMap((key) => DATA[key] ?? []);
@@ -33,7 +35,7 @@ const TYPES = [
   ['empty map',       'hgetall cli:none',              '(empty array)',                    '(empty hash)'],
   ['set',             'smembers cli:u',                '1) "m"',                           '1~ "m"'],
   ['empty set',       'smembers cli:none',             '(empty array)',                    '(empty set)'],
-  ['double',          'zscore cli:z m',                '"1.5"',                            '(double) 1.5'],
+  ['double',          'zscore cli:d m',                '"16777217.5"',                     '(double) 16777217.5'],
   ['infinity',        'zscore cli:i m',                '"-inf"',                           '(double) -inf'],
   ['pairs',           'zrange cli:z 0 0 withscores',   '1) "m"\n2) "1.5"', '1) 1) "m"\n   2) (double) 1.5'],
   ['true',            lua('true'),                     '(integer) 1',                      '(true)'],
@@ -98,6 +100,7 @@ export const RESP3 = {
       await t.given('SET cli:unread v', 'SET cli:k v', 'SET cli:k w');
       await run.type('ping').until("OK\n(nil)\n-> invalidate: 'cli:k'\nPONG");
     }),
+    prints('CONFIG GET returns a map', '-3 --no-raw config get maxmemory', /^1# "maxmemory" => "\d+"$/),
     check('HELLO 3 switches a session', async (t) => {
       await t.prints('--csv hello 3', HELLO);
       const wire = await t.wire('-3');

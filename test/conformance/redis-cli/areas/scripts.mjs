@@ -47,6 +47,13 @@ export const SCRIPTS = {
       await t.prints('--eval script.lua cli:k', /^ERR .*value is not an integer.*$/, { given: ['SET cli:k v'] });
       await t.holds('GET cli:k', 'v');
     }),
+    script(
+      'redis.pcall returns the error',
+      "redis.call('set', KEYS[1], 'v')\nreturn 'caught ' .. redis.pcall('incr', KEYS[1]).err",
+      'cli:k',
+      '"caught ERR value is not an integer or out of range"',
+    ),
+    script('a status reply', "return redis.call('set', KEYS[1], 'v')", 'cli:k', 'OK'),
     script('an error reply', "return redis.error_reply('MINE went wrong')", '', '(error) MINE went wrong'),
     script('a syntax error', 'return (', '', /^\(error\) ERR Error compiling script .*user_script:1: /),
     debugged('--ldb steps through a script and rolls it back', '--ldb', 'dataset changes rolled back', null),

@@ -41,8 +41,9 @@ export const STATISTICS = {
   name: 'statistics',
   about: '--stat, the --latency modes, --lru-test and --vset-recall',
   checks: [
-    check('--stat counts keys, blocked clients and requests', async (t) => {
-      await t.given('SET cli:a 1', 'SET cli:b 2', 'SET cli:c 3');
+    check('--stat counts keys, memory, blocked clients and requests', async (t) => {
+      // With this value, the memory must be shown in megabytes at least.
+      await t.given('SET cli:a 1', 'SET cli:b 2', ['SET', 'cli:c', 'v'.repeat(2 << 20)]);
       // The runner and two clients are connected. A running server may have others.
       const clients = t.servers.options === undefined ? '([3-9]|\\d\\d+)' : '3';
       t.start('blpop cli:none 0', { input: '' });
@@ -50,7 +51,7 @@ export const STATISTICS = {
       const run = t.start('--stat -i 0.005', { input: '' });
       await run.until([
         /^keys +mem +clients +blocked +requests +connections/m,
-        new RegExp(`^3 +[1-9][\\d.]*[BKMG] +${clients} +1 +[1-9]\\d* \\(\\+1\\) +([3-9]|\\d\\d+) `, 'm'),
+        new RegExp(`^3 +[1-9][\\d.]*[MG] +${clients} +1 +[1-9]\\d* \\(\\+1\\) +([3-9]|\\d\\d+) `, 'm'),
       ]);
     }),
     latency('--latency prints its minimum, maximum, average and samples', async (t) => {
