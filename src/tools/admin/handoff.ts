@@ -57,6 +57,8 @@ export async function prepareEpochs({ from, to }: Transfer<ReachableNode>): Prom
   await waitUntil(from, 'the nodes to agree on their config epochs', async () => {
     const views = await Promise.all(nodes.map(viewOf));
     const [source, target] = views.map(({ lines, viewer }) => lines.get(viewer));
+    // A replica reports its primary's epoch, which would look like a collision that never ends.
+    if (source?.role === 'replica') throw new UserError(`${from.member.name} has become a replica`);
     const isNew = target?.slots.length === 0;
     if (isNew && !hasBumped) {
       hasBumped = true;

@@ -2,6 +2,9 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, expect, onTestFinished, test } from 'vitest';
+import { prepareEpochs } from '../../../src/tools/admin/handoff.js';
+import { findNode, requireReachable } from '../../../src/tools/admin/operations.js';
+import { withSurvey } from '../../../src/tools/admin/survey.js';
 import { callOnce } from '../../support/client.mjs';
 import { formCluster } from '../../support/cluster.mjs';
 import { type Server, startServer, stopAll } from '../../support/launcher.mjs';
@@ -104,6 +107,17 @@ test('a removed node returns with a new ID, so that the gossip about its ban doe
   const id = await ask(replica, 'CLUSTER MYID');
   expect(id).not.toBe(bannedId);
   for (const node of [a, b]) expect(await ask(node, 'CLUSTER NODES')).toContain(id);
+});
+
+test('a key-by-key move does not wait for the epoch of a source that has become a replica', async () => {
+  const [primary, replica, target] = await startNodes(3);
+  await formCluster([[primary, replica], [target]]);
+  const entry = { address: { host: '127.0.0.1', port: target.port }, key: { user: null, password: null, tls: null } };
+  const preparing = withSurvey(entry, (survey) => {
+    const [from, to] = [replica, target].map((node) => requireReachable(findNode(survey, at(node))));
+    return prepareEpochs({ from, to, slots: [0] });
+  });
+  await expect(preparing).rejects.toThrow(`${at(replica)} has become a replica`);
 });
 
 /** The source of slot 0 has crashed after its key has moved, and its replica has replaced it. */
