@@ -306,6 +306,14 @@ export abstract class TestCluster<N extends TestClusterNode = TestClusterNode> i
     );
   }
 
+  /** Adds the cause to a timeout, such as a partition, of which the administration code knows nothing. */
+  private explained(operation: Promise<void>): Promise<void> {
+    return operation.catch(async (error) => {
+      if (!(error instanceof SextetError) || error.code !== 'TIMEOUT') throw error;
+      throw await this.timeoutError(error.message.replace(/:?\n.*/s, ''));
+    });
+  }
+
   private async refresh(): Promise<void> {
     if (!this.hasVirtualClock) await this.elapse(0);
   }
@@ -396,7 +404,7 @@ export abstract class TestCluster<N extends TestClusterNode = TestClusterNode> i
       // A manual failover needs the primary. If that is down, an election may promote this replica or another one.
       const isLinked = replica.replicationInfo.get('master_link_status') === 'up';
       if (!isLinked || !this.activeNodes.some(({ id }) => id === replica.primaryId)) await this.settle();
-      if (requireActive(replica).role === 'replica') await this.administration.failover(replica);
+      if (requireActive(replica).role === 'replica') await this.explained(this.administration.failover(replica));
       await this.settle();
     });
   }
@@ -420,7 +428,7 @@ export abstract class TestCluster<N extends TestClusterNode = TestClusterNode> i
       if (source === target && !(await this.hasOpenSlots())) return;
       // Slots move only while all of them are served, so a primary that is down must be replaced first.
       if (this.activeNodes.length < this.nodes.length && this.unservedSlot !== -1) await this.settle();
-      await this.administration.moveSlot(slot, target);
+      await this.explained(this.administration.moveSlot(slot, target));
       await this.settle();
     });
   }

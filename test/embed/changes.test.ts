@@ -201,3 +201,10 @@ test("explore's fault 'migration' keeps the keys of a half-moved slot", async ()
   };
   expect(await explore(cluster, run, { only: 'migration@1' })).toMatchObject({ cases: 1 });
 });
+
+test('a move that times out beside a partition says so', async () => {
+  const cluster = await start({ replicas: 1 });
+  cluster.partition(cluster.replicasOf(cluster.primaryOf('k')));
+  const moving = cluster.moveSlot('k', anotherPrimary(cluster, 'k'));
+  await expect(moving).rejects.toMatchObject({ code: 'TIMEOUT', message: expect.stringContaining('call heal()') });
+});

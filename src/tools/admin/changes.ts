@@ -333,7 +333,8 @@ async function join(
   if (content !== null) throw new Refusal(`${node.member.name} has keys or slots. Only an empty node can be added`);
 
   const isListed = survey.views.some((view) => view.lines.has(viewer));
-  if (!hasJoined && !isListed && !role.keepsId) await renewId(node, operator.progress);
+  const gossipsBans = others.some(({ info }) => Number.parseFloat(fieldOf(info, 'redis_version')) >= 7.2);
+  if (gossipsBans && !hasJoined && !isListed && !role.keepsId) await renewId(node, operator.progress);
   operator.progress.step(`introducing ${node.member.name} to the other nodes`);
   await introduce(node, others);
   if (primary !== null) {

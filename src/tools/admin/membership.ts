@@ -74,8 +74,8 @@ export async function contentOf(
 }
 
 /**
- * Gives a new ID to an empty node that has been in a cluster. The nodes ban a forgotten ID for a minute. Since Redis 7.2
- * they gossip that ban, and so would remove the node again just after it has joined.
+ * Gives a new ID to an empty node that has been in a cluster. The nodes ban a forgotten ID for a minute. Since Redis
+ * 7.2 they gossip that ban, and so would remove the node again just after it has joined.
  */
 export async function renewId(node: CommandTarget, progress: Progress): Promise<void> {
   if (fieldOf(String(await send(node, 'CLUSTER', 'INFO')), 'cluster_current_epoch') === '0') return;
