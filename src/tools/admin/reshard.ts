@@ -73,8 +73,9 @@ export async function runTransfers(
   const { signal, advice = RUN_AGAIN, migrate = null, onProgress, onMoved } = control;
   const total = transfers.reduce((sum, { slots }) => sum + slots.length, 0);
   let moved = 0;
+  const claims = new Map<ReachableNode, Claim>();
   for (const transfer of transfers) {
-    await moveSlots(survey, transfer, migrate, (slots, keys) => {
+    await moveSlots(survey, transfer, migrate, claims, (slots, keys) => {
       moved += slots.length;
       onMoved?.({ ...transfer, slots }, keys);
       onProgress?.(moved, total);
@@ -107,11 +108,15 @@ function describeCleanup(
   return fixCommand === undefined ? state : `${state}\nRemove the cause, and then run ${fixCommand}`;
 }
 
-/** Moves slots with their keys. `onMoved` is called after each group of slots, when no slot is open, and may throw. */
+/**
+ * Moves slots with their keys. `claims` records how each target last took slots. `onMoved` is called after each group
+ * of slots, when no slot is open, and may throw.
+ */
 async function moveSlots(
   survey: Survey,
   { from, to, slots }: Transfer<ReachableNode>,
   migrate: MigrateOptions | null,
+  claims: Map<ReachableNode, Claim>,
   onMoved: (group: readonly number[], keys: KeyCounts) => void,
 ): Promise<void> {
   let first = 0;
@@ -125,14 +130,15 @@ async function moveSlots(
   }
   if (first >= slots.length) return;
   const counts = await countKeys(from, slots.slice(first));
-  for (let maxSlots = GROUP.minSlots; first < slots.length; ) {
+  while (first < slots.length) {
+    // Each single claim makes both nodes save all marks of the group.
+    const maxSlots = claims.get(to) === 'at-once' ? GROUP.maxSlots : GROUP.minSlots;
     const group = groupOf(slots.slice(first, first + maxSlots), counts);
     const move = keyMoveOf(survey, { from, to, slots: group }, migrate ?? DEFAULT_MIGRATE);
     const { keys, claim } = await moveKeyByKey(move).catch((error) => {
       throw error instanceof UserError ? new GroupFailure(error, move) : error;
     });
-    // Each single claim makes both nodes save all marks of the group.
-    maxSlots = claim === 'at-once' ? GROUP.maxSlots : GROUP.minSlots;
+    claims.set(to, claim);
     first += group.length;
     onMoved(group, keys);
   }

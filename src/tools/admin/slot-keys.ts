@@ -64,15 +64,10 @@ export async function countKeys(node: CommandTarget, slots: readonly number[]): 
 /** A database with fewer keys than there are slots to count is quicker to scan. */
 async function countInDatabase(node: CommandTarget, slots: readonly number[], size: number): Promise<KeyCounts> {
   const scanned = slots.length > MAX_COUNTED_SLOTS && size < slots.length ? await scanSlots(node) : null;
-  const counts = scanned
-    ? slots.map((slot) => scanned.get(slot) ?? 0)
-    : await sendBatch(
-        node,
-        slots.map((slot) => ['CLUSTER', 'COUNTKEYSINSLOT', slot]),
-      );
-  const result = new Map<number, number>();
-  for (const [i, slot] of slots.entries()) if (counts[i] !== 0) result.set(slot, Number(counts[i]));
-  return result;
+  if (scanned) return new Map(slots.filter((slot) => scanned.has(slot)).map((slot) => [slot, scanned.get(slot) ?? 0]));
+  const commands = slots.map((slot) => ['CLUSTER', 'COUNTKEYSINSLOT', slot]);
+  const counts = await sendBatch(node, commands);
+  return new Map(slots.flatMap((slot, i) => (counts[i] === 0 ? [] : [[slot, Number(counts[i])]])));
 }
 
 /** Returns null if the server refuses SCAN. */
