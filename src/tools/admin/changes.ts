@@ -298,6 +298,7 @@ export function addNode(operator: Operator, endpoint: Endpoint, role: Role): Pro
   return repeat(operator, async (survey) => {
     if (survey.isStandalone)
       throw new Refusal('The server in --cluster is not in cluster mode. Use REPLICAOF to add a replica');
+    if (role.replicaOf !== null) findNode(survey, role.replicaOf); // a wrong name is reported first
     const opened = await openServer(endpoint);
     if (typeof opened === 'string') throw new NodeDown(opened);
     try {
