@@ -325,6 +325,9 @@ async function join(
   const isMember = ({ id, port, flags }: NodeLine): boolean =>
     id !== viewer && others.some((one) => one.id === id || (one.line.port === port && flags.includes('handshake')));
   const hasJoined = [...lines.values()].some(isMember);
+  // A failover has promoted the node after an earlier run made it a replica.
+  const named = role.replicaOf === null ? null : findNode(survey, role.replicaOf);
+  if (hasJoined && named?.line?.primaryId === viewer) return named.member.name;
   const present = others.find(({ id }) => id === own.primaryId);
   const primary = present && role.replica && role.replicaOf === null ? present : choosePrimary(survey, role, hasJoined);
   const canResume = hasJoined && own.slots.length === 0 && (own.role === 'primary' || present === primary);

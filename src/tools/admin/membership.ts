@@ -108,6 +108,7 @@ export async function replicate(
   await waitForAgreement(nodes);
   await waitUntil(node, 'the initial synchronization, which continues in the background', async () => {
     const info = await infoOf(node, 'replication');
+    if (info.get('role') === 'master') return []; // a failover has promoted it
     if (info.get('master_link_status') !== 'up') return [`${node.member.name} has no link to ${primary.member.name}`];
     return isOutOfSync(info, viewer) ? [`${node.member.name} is not in the in-sync set`] : [];
   });

@@ -26,3 +26,7 @@ test.each([
   const { violation, counts } = await finish(runSeed(simulation, options));
   expect([violation, counts.faults]).toEqual([null, 1]);
 });
+
+test('add-node completes after a failover has promoted the new replica', { timeout: TIMEOUT_MS }, async () => {
+  expect((await runSimulation('admin', { seed: 3090 })).violation).toBe(null);
+});
