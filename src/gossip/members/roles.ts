@@ -36,6 +36,10 @@ export function becomeReplicaOf(state: ClusterState, primary: Node, data: 'of-sh
   forgetHeldUpdates(state);
   const keepsOpenSlots = state.profile.replicatedSetSlot && data === 'of-shard';
   if (!keepsOpenSlots && (me.role === 'primary' || state.profile.replicatedSetSlot)) state.moves.closeAll();
+  // The new primary may have completed an import while this node was away.
+  for (const { slot } of state.moves.imports())
+    if (keepsOpenSlots && [state.ownerOf(slot), state.successorOf(slot)].includes(primary))
+      state.moves.import(slot, null);
   if (data === 'none') forgetUnclaimedImports(state);
   if (me.role === 'primary') state.demotedAt = ctx.now;
   state.table.setPrimaryOf(me, primary);

@@ -16,7 +16,7 @@ import { sendClaims } from '../heartbeat.js';
 import { becomeReplicaOf } from '../members/roles.js';
 import type { Node, NodeId } from '../node-table.js';
 import { forgetUnclaimedImports, recordUnclaimedImport } from '../lost-slots.js';
-import { recordImport } from '../recent-imports.js';
+import { holdsUpdates, recordImport } from '../recent-imports.js';
 import { logIfEmptied } from '../slot-claims.js';
 import type { StepContext } from '../step.js';
 import {
@@ -173,6 +173,8 @@ function beginImport(state: ClusterState, slot: number, source: Node): void {
  */
 export function takeReleasedImports(state: ClusterState, source: Node, ctx: StepContext): void {
   if (state.me.role !== 'primary' || source.answeredPing <= source.pingCountAtImport) return;
+  // After a restart or a stall, a replica may have replaced this node. A new epoch would take the shard back from it.
+  if (holdsUpdates(state, ctx.now) || state.doubt !== null) return;
   for (const slot of [...state.abandoned]) {
     if (state.moves.importingFrom(slot) !== source.id || state.ownerOf(slot) !== source) continue;
     if (state.successors.has(slot)) continue; // a third node has the slot and its keys
