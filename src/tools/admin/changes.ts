@@ -9,7 +9,8 @@
  */
 import { formatAddress } from '../../client/address.js';
 import type { NodeLine } from '../../client/cluster-nodes.js';
-import { fieldOf, keyCountsOf } from '../../client/info.js';
+import { isDurable } from '../../client/durability.js';
+import { fieldOf, keyCountsOf, parseInfo } from '../../client/info.js';
 import type { Endpoint } from '../net/access.js';
 import { SLOT_COUNT } from '../plan.js';
 import { layoutDisputesOf } from '../topology.js';
@@ -424,7 +425,9 @@ function requireOtherCopy(survey: Survey, leaving: SurveyedNode): void {
   const primary = shardPrimaryOf(survey, leaving);
   if (isReachable(primary)) return;
   const copies = replicasOf(survey, primary).filter(({ usage }) => usage?.keys !== 0);
-  const [lost] = primary === leaving || copies.every((node) => node === leaving) ? copies : [];
+  // Under `durability quorum`, only the shard's leader can tell which copies are complete.
+  const isLast = isDurable(parseInfo(leaving.info)) || copies.every((node) => node === leaving);
+  const [lost] = primary === leaving ? copies : isLast ? copies.filter((node) => node === leaving) : [];
   if (lost === undefined) return;
   throw new NodeDown(
     `${primary.failure}\nIts replica ${lost.member.name} may have the only copy of its keys. Restart the primary, or ` +

@@ -27,6 +27,10 @@ test.each([
   expect([violation, counts.faults]).toEqual([null, 1]);
 });
 
-test('add-node completes after a failover has promoted the new replica', { timeout: TIMEOUT_MS }, async () => {
-  expect((await runSimulation('admin', { seed: 3090 })).violation).toBe(null);
+test.each([
+  ['add-node completes after a failover has promoted the new replica', 3090],
+  ['remove-node names the dead leader of a durable replica', 4002],
+  ['a replaced target that restarts with open slots does not take its shard back', 4143],
+])('%s', { timeout: TIMEOUT_MS }, async (_, seed) => {
+  expect((await runSimulation('admin', { seed })).violation).toBe(null);
 });

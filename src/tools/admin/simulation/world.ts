@@ -224,8 +224,9 @@ export class World {
       const [first, ...others] = this.primaries.filter((one) => this.valueOn(one, key) !== null);
       const before = [['SELECT', String(key.database)], ['ASKING']];
       for (const other of others) {
-        first?.submit(...before, ['APPEND', key.name, this.valueOn(other, key) ?? '']);
-        other.submit(...before, ['DEL', key.name]);
+        // After another failover, a node refuses this until the next run has opened the slot again.
+        const reply = first?.submit(...before, ['APPEND', key.name, this.valueOn(other, key) ?? '']);
+        if (!String(reply).startsWith('-')) other.submit(...before, ['DEL', key.name]);
       }
     }
     return named.length > 0;
