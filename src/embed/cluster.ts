@@ -416,8 +416,9 @@ export abstract class TestCluster<N extends TestClusterNode = TestClusterNode> i
       const [slot, target] = [slotOf(key), requireActive(this.nodeInRole(to, 'primary', 'halfMoveSlot'))];
       await this.administration.halfMoveSlot(slot, requireActive(this.primaryOf(key)), target);
       await this.refresh();
+      // The owner's reply to CLUSTER SETSLOT IMPORTING. Programs match its code and its text.
       if (this.ownerOf(slot) === target)
-        throw new SextetError('INVALID_ARGUMENT', `${target.address} already owns slot ${slot}. Pass another primary.`);
+        throw new SextetError('REPLY_ERROR', `ERR I'm already the owner of hash slot ${slot}`);
     });
   }
 

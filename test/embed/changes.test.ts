@@ -157,7 +157,10 @@ test('removeNode() moves the keys of every database', async () => {
 test('halfMoveSlot() works beside a partition, and removeNode() of a third node leaves the slot open', async () => {
   const cluster = await start();
   const [leaving, source, target] = ['b', 'c', 'a'].map((key) => cluster.primaryOf(key));
-  await expect(cluster.halfMoveSlot('c', source)).rejects.toMatchObject({ code: 'INVALID_ARGUMENT' });
+  await expect(cluster.halfMoveSlot('c', source)).rejects.toMatchObject({
+    code: 'REPLY_ERROR',
+    message: "ERR I'm already the owner of hash slot 7365",
+  });
   cluster.partition([target]);
   await cluster.halfMoveSlot('c', target);
   cluster.heal();
