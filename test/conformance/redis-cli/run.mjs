@@ -103,7 +103,9 @@ async function main(options, signal) {
     writeJUnit(junit, report.results, isComplete ? listed : undefined);
   }
   if (passed + failed + notRun === 0) return printSummary(0, 0);
-  console.log(`${passed} passed, ${failed} failed${notRun > 0 ? `, ${notRun} not run` : ''}`);
+  // Programs read the last line, so it keeps its form, and "0 failed" means that no check is missing.
+  if (notRun > 0) console.log(`The failures include ${notRun} not run.`);
+  printSummary(passed, failed + notRun);
   process.exitCode = isSuccess ? 0 : 1;
 }
 

@@ -82,7 +82,7 @@ async function checkQuickly(checks) {
       const { code, all } = await without(['hset', 'mget'], '--update');
       expectMatch(
         all,
-        /\n +2 +unknown command HSET\n +1 +unknown command MGET\n.*\n3 passed, 1 failed, 2 not run\n$/s,
+        /\n +2 +unknown command HSET\n +1 +unknown command MGET\n.* 2 not run\.\n3 passed, 3 failed\n$/s,
         'the summary',
       );
       expectMatch(
@@ -177,7 +177,7 @@ async function checkUrl(checks) {
       );
       expectMatch(
         all,
-        / 9 +the client crashes on the reply to COMMAND DOCS\n\n\d+ passed, 0 failed, 9 not run/,
+        / 9 +the client crashes on the reply to COMMAND DOCS\n\n.* 9 not run\.\n\d+ passed, 9 failed\n$/,
         'the summary',
       );
     }),
@@ -251,7 +251,7 @@ function checkPrograms(checks) {
         const { all } = await conformance([...server, '--only', 'redirects,create,reshard,fix,import']);
         expectMatch(
           all,
-          /\n +(\d\d) +the server does not start with cluster-enabled\n\n0 passed, 0 failed, \1 not run/,
+          /\n +(\d\d) +the server does not start with cluster-enabled\n\n.* \1 not run\.\n0 passed, \1 failed\n$/,
           'the summary',
         );
       }),
