@@ -105,8 +105,9 @@ export function reasonFor(entries, key) {
 }
 
 /**
- * Everything that is wrong with one run of a unit, starting with the failures in the order in which they occurred.
+ * Everything that is wrong with one run of a unit, starting with crashes, and then the failures in their order.
  *
+ *    crashed     a server has logged a crash report; no list excuses that
  *    failed      the test failed, and has no reason
  *    aborted     the unit ended early; the name is the harness' message
  *    lost        the test is on the baseline and did not run
@@ -114,11 +115,12 @@ export function reasonFor(entries, key) {
  *
  * With `onlyReference`, the failure of a test that the real server does not pass either is no problem.
  */
-export function findProblems({ unit, passed, failed, ending = '' }, lists) {
+export function findProblems({ unit, passed, failed, ending = '', crashReports = [] }, lists) {
   const { baseline, reference = new Map(), reasons = [], onlyReference = false } = lists;
   const problems = new Map();
-  const add = (kind, key) => problems.has(key) || problems.set(key, { kind, key });
+  const add = (kind, key, details) => problems.has(key) || problems.set(key, { kind, key, ...details });
   const isExplained = (key) => reasonFor(reasons, key) !== undefined || (onlyReference && !reference.has(key));
+  for (const { log, text } of crashReports) add('crashed', keyOf(unit, `crash report in ${log}`), { report: text });
   for (const { name } of failed) if (!isExplained(keyOf(unit, name))) add('failed', keyOf(unit, name));
   if (ending !== '') add('aborted', keyOf(unit, ending.split('\n')[0]));
   const counts = countNames(unit, passed);
@@ -136,7 +138,10 @@ export function failureOf(failed, key) {
 /** The lines that report the problems of a result of `runUnits`. */
 export function describeProblems({ problems, failed }) {
   const detail = (key) => failureOf(failed, key)?.why.trim().split('\n')[0];
-  return problems.map(({ kind, key }) => `failed     ${key}\n               ${detail(key)?.slice(0, 200) ?? kind}`);
+  const indented = (text) => text.replace(/^/gm, ' '.repeat(15));
+  return problems.map(
+    ({ kind, key, report }) => `failed     ${key}\n${indented(report ?? detail(key)?.slice(0, 200) ?? kind)}`,
+  );
 }
 
 function nameOf(key) {

@@ -7,6 +7,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Checks, expectMatch, expectSame } from '../support/checks.mjs';
 import { startServer, stopAll } from '../support/launcher.mjs';
+import { findProblems } from './baseline.mjs';
 import { endRuns, finish } from './harness.mjs';
 import * as profiles from './profiles/suites.mjs';
 import { getSuite, makeWorkDir } from './suite.mjs';
@@ -44,17 +45,15 @@ function runTests({ first, second = '' }, { workDir, worker, port }) {
 }
 
 async function checkCrash(where) {
-  const { failed, hasCrashed } = await runTests(
-    { first: `start_server {} { catch {r debug segfault} }; ${FAIL}` },
-    where,
-  );
-  expectSame([failed.length > 0, hasCrashed], [true, true], 'whether a test has failed and a server has crashed');
+  const result = await runTests({ first: 'start_server {} { catch {r debug segfault} }' }, where);
+  const kinds = findProblems({ unit: UNIT, ...result }, { baseline: new Map() }).map(({ kind }) => kind);
+  expectSame([result.passed, kinds], [['first', 'second'], ['crashed']], 'the passed tests and the problems');
 }
 
 async function checkFailure(failure, where) {
-  const { failed, passed, ending, hasCrashed } = await runTests(failure, where);
-  const outcome = { failed: failed.map(({ name }) => name), passed, ending, hasCrashed };
-  expectSame(outcome, { failed: ['first'], passed: ['second'], ending: '', hasCrashed: false }, 'the results');
+  const { failed, passed, ending, crashReports } = await runTests(failure, where);
+  const outcome = { failed: failed.map(({ name }) => name), passed, ending, crashReports };
+  expectSame(outcome, { failed: ['first'], passed: ['second'], ending: '', crashReports: [] }, 'the results');
   expectMatch(failed[0].why, new RegExp(REASON), 'the reason');
 }
 

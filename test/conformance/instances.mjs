@@ -13,6 +13,7 @@ import { existsSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { Missing } from '../../scripts/apt.mjs';
+import { clearLogs, findCrashReports } from './crash-reports.mjs';
 import { endRuns, finish, runGroup } from './harness.mjs';
 import { countNames, describeProblems, grown, readList, reasonFor, writeList } from './baseline.mjs';
 import {
@@ -45,15 +46,13 @@ const isDrawn = (unit, name) => unit === 'cluster/03-failover-loop' && name.incl
 
 async function runUnit(tests, worker, unit, limitMs) {
   const workDir = await makeInstancesDir(options, tests, worker, 'cluster');
-  const args = [
-    'tests/cluster/run.tcl',
-    '--single',
-    `${basename(unit)}.tcl`,
-    ...(options.keep ? ['--dont-clean'] : []),
-  ];
+  const args = ['tests/cluster/run.tcl', '--single', `${basename(unit)}.tcl`, '--dont-clean'];
   const hear = options.show ? (chunk) => process.stderr.write(chunk) : undefined;
   const { text, seconds, timedOut } = await runGroup('tclsh', args, { cwd: workDir, limitMs, hear });
-  return { unit, ...readInstances(text), seconds, timedOut };
+  const tmp = join(workDir, 'tests/cluster/tmp');
+  const crashReports = findCrashReports(unit, tmp);
+  if (!options.keep) clearLogs(tmp);
+  return { unit, ...readInstances(text), crashReports, seconds, timedOut };
 }
 
 for (const signal of ['SIGINT', 'SIGTERM'])

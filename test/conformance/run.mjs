@@ -25,6 +25,7 @@ import { printSummary } from '../support/checks.mjs';
 import { callOnce } from '../support/client.mjs';
 import { startServer, stopAll } from '../support/launcher.mjs';
 import { until } from '../support/until.mjs';
+import { crashReportsIn, findCrashReports } from './crash-reports.mjs';
 import { endRuns, finish } from './harness.mjs';
 import { generateCertificates, installWrapper } from './server-wrapper.mjs';
 import {
@@ -119,8 +120,13 @@ async function runFresh(unit, limitMs, workDir, worker, skips) {
       skip: skips.filter((skip) => skip.unit === unit).map((skip) => skip.name),
       flags: options['cluster-mode'] ? ['--cluster-mode'] : [],
     });
-    if (!server.hasExited()) return { unit, ...result };
-    return { unit, ...result, ending: `the server ended: ${server.logTail()}\n${result.ending}`, hasCrashed: true };
+    const loss = server.hasExited() && {
+      ending: `the server ended: ${server.logTail()}\n${result.ending}`,
+      hasCrashed: true,
+    };
+    await server.stop();
+    const crashReports = [...findCrashReports(unit, dir), ...crashReportsIn(unit, "the server's output", server.log())];
+    return { unit, ...result, ...loss, crashReports };
   } finally {
     await server.stop();
   }

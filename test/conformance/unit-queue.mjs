@@ -119,7 +119,7 @@ export async function runUnits({ suite, units, options, lists, prepare, onResult
     const first = problems.length > 0 ? `\n    first: ${problems[0].key}` : '';
     console.error(`${unit}: ${passed.length} passed, ${problems.length} failed in ${Math.round(seconds)} s${first}`);
     if (options.time) recordDuration(suite, unit, seconds);
-    return { ...outcome, problems };
+    return { ...outcome, problems, hasCrashed: outcome.hasCrashed || problems.some(({ kind }) => kind === 'crashed') };
   };
   const keep = (result) => {
     results.get(result.unit).push(result);

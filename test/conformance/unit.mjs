@@ -9,26 +9,15 @@
  * `--durable` turns an exception in a test into a failure of that test, so one unknown command does not abort the unit.
  * A unit that exceeds its time limit is killed with all its processes.
  */
-import { readdirSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
+import { clearLogs, findCrashReports } from './crash-reports.mjs';
 import { runGroup } from './harness.mjs';
-
-/** The start of a server's crash report, and V8's last words when the heap is full. */
-const CRASH_REPORT = /BUG REPORT START|^FATAL ERROR: /m;
-
-/** Deletes what the servers of a unit have left in `dir`, and returns whether one of their logs has a crash report. */
-function collectCrashReports(dir) {
-  const logs = readdirSync(dir, { recursive: true }).filter((path) => /(^|\/)std(out|err)$/.test(path));
-  const isFound = logs.some((path) => CRASH_REPORT.test(readFileSync(join(dir, path), 'latin1')));
-  for (const name of readdirSync(dir)) rmSync(join(dir, name), { recursive: true, force: true, maxRetries: 3 });
-  return isFound;
-}
 
 /**
  * With `port` 0, the harness starts its own servers on the worker's ports. `skip` lists test names to skip, and
  * `flags` are extra arguments for the harness.
  * @returns {Promise<{ passed: string[], failed: { name: string, why: string }[], skipped: string[], ignored: string[],
- *   ending: string, seconds: number, timedOut: boolean, hasCrashed: boolean }>}
+ *   ending: string, seconds: number, timedOut: boolean, crashReports: { log: string, text: string }[] }>}
  */
 export async function runUnit({ workDir, unit, port, worker, limitMs, skip, flags = [] }) {
   const args = ['tests/test_helper.tcl', '--single', unit, '--durable', '--dont-clean'];
@@ -40,7 +29,10 @@ export async function runUnit({ workDir, unit, port, worker, limitMs, skip, flag
   const { text, timedOut, seconds } = await runGroup('tclsh', args, { cwd: workDir, env, limitMs });
   const parsed = readOutput(text);
   if (timedOut) parsed.ending = `stopped after ${Math.round(limitMs / 1000)} s, last test: ${parsed.last}`;
-  return { ...parsed, seconds, timedOut, hasCrashed: collectCrashReports(join(workDir, 'tests/tmp')) };
+  const tmp = join(workDir, 'tests/tmp');
+  const crashReports = findCrashReports(unit, tmp);
+  clearLogs(tmp);
+  return { ...parsed, seconds, timedOut, crashReports };
 }
 
 /** Parses the harness output into lists of test names. A test may print dots before its result. */
@@ -84,17 +76,17 @@ export function readInstances(text) {
     if (began) open = { name: nameOf(line), why: '' };
     // A failed assertion leaves its unit with an error that has no message, which newer harnesses report as well.
     if (open === null && failed.length > 0 && line.trim() === 'FAILED: caught an error in the test') continue;
-    if (open === null && !/FAILED|Crash report|runtime error/.test(line)) continue;
+    if (open === null && !/FAILED|runtime error/.test(line)) continue;
     if (/(^|[\s.W])OK$/.test(line) && open !== null) {
       passed.push(open.name);
       open = null;
-    } else if (/FAILED|Crash report|runtime error/.test(line)) {
+    } else if (/FAILED|runtime error/.test(line)) {
       failed.push({ name: open?.name ?? 'outside of a check', why: line });
       open = null;
     } else if (open !== null) open.why += `${line}\n`;
   }
   if (open !== null) failed.push({ name: open.name, why: `ended within it: ${open.why.slice(-600)}` });
-  return { passed, failed, hasCrashed: text.includes('*** Crash report found') };
+  return { passed, failed };
 }
 
 /** Extracts the test name, which ends at the first `: ` after the timestamp. */

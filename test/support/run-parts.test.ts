@@ -27,10 +27,11 @@ const run = async (unit) => {
   running++;
   while (isFirstRun && options.jobs === '2' && !readFileSync('ran.txt', 'utf8').includes('+')) await setImmediate();
   running--;
-  const passes = event === undefined || (event === 'fails once' && !isFirstRun);
+  const passes = event === undefined || event === 'logs a crash' || (event === 'fails once' && !isFirstRun);
   const failed = [{ name: 'b', why: 'a wrong reply' }, { name: 'a', why: 'I/O error reading reply' }];
   if (event === 'is terminated') await new Promise((resolve) => process.once('SIGTERM', resolve).emit('SIGTERM'));
   return { unit, passed: passes ? ['a', 'b'] : [], failed: event === 'loses its server' ? failed : [],
+    crashReports: event === 'logs a crash' ? [{ log: 'stdout', text: 'TypeError' }] : [],
     hasCrashed: event === 'crashes', timedOut: event === 'hangs', seconds: 0 };
 };
 const lists = { baseline: readList('passing.txt') };
@@ -82,9 +83,12 @@ test('a unit that always fails fails the run', () => {
   expect(output).toMatch(/\nofficial-x: SECOND RUN: failed again after 1 :: a\n.*\n2 passed, 1 failed\n$/s);
 });
 
-test.each(['crashes', 'hangs', 'loses its server', 'is terminated'])('a unit that %s gets no second run', (event) => {
-  expect(project().run({ x1: event }, 'official-x', '--jobs', '1')).toMatchObject({ status: 1, ran: 'x1 x2' });
-});
+test.each(['crashes', 'logs a crash', 'hangs', 'loses its server', 'is terminated'])(
+  'a unit that %s gets no second run',
+  (event) => {
+    expect(project().run({ x1: event }, 'official-x', '--jobs', '1')).toMatchObject({ status: 1, ran: 'x1 x2' });
+  },
+);
 
 test('each tier runs its own commands, also if they have just passed', () => {
   const { run } = project();

@@ -19,6 +19,7 @@ import { parseArgs } from 'node:util';
 import { Missing } from '../../../scripts/apt.mjs';
 import { PROJECT, serverCommand } from '../../support/programs.mjs';
 import { countNames, describeProblems, grown, readList, reasonFor, writeList } from '../baseline.mjs';
+import { findCrashReports } from '../crash-reports.mjs';
 import { endRuns, finish, runGroup } from '../harness.mjs';
 import {
   allowSlowStarts,
@@ -96,15 +97,16 @@ async function runUnit(workDir, unit, limitMs) {
   const hear = options.show ? (chunk) => process.stderr.write(chunk) : undefined;
   const { text, seconds, timedOut } = await runGroup('tclsh', args, { cwd: workDir, limitMs, hear });
   // Some names contain the address of the promoted replica.
-  const { passed, failed, hasCrashed } = readInstances(text.replace(/(?<=> New (master|primary)) \S+:\d+(?= )/g, ''));
-  if (failed.length === 0 && !text.includes('GOOD! No errors.'))
+  const { passed, failed } = readInstances(text.replace(/(?<=> New (master|primary)) \S+:\d+(?= )/g, ''));
+  const crashReports = findCrashReports(unit, tmp);
+  if (failed.length + crashReports.length === 0 && !text.includes('GOOD! No errors.'))
     failed.push({ name: 'outside of a check', why: text.slice(-600) });
-  if (failed.length > 0) {
+  if (failed.length + crashReports.length > 0) {
     const kept = join(PROJECT, 'build/sentinel', `${basename(unit)}-${Date.now()}`);
     cpSync(tmp, kept, { recursive: true });
     writeFileSync(join(kept, 'output.txt'), text);
   }
-  return { unit, passed, failed, hasCrashed, timedOut, seconds };
+  return { unit, passed, failed, crashReports, timedOut, seconds };
 }
 
 async function main() {
