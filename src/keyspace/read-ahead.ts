@@ -9,7 +9,8 @@
  * The loads within a stage are independent, so the CPU overlaps their cache misses: 15 ns each, instead of 193 ns when
  * lookups run one after another. The overlap is greatest with few instructions between loads and no branch on a loaded
  * value, so each stage first only loads. Prefetching does not affect results. Only the hashes and the slots are kept,
- * in the request.
+ * in the request. Prefetching more, such as further buckets or whole entries, gains nothing and slows ZINCRBY and
+ * eviction.
  *
  * HOT path (benchmarks: SET, GET and ZADD with pipelines of 16 and 64 commands; --workloads mget,mset).
  */

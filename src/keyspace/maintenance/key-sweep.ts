@@ -8,6 +8,9 @@
  * one hash tag often have similar ages, so a batch mixes the keys of many hands. The entries of a batch are loaded
  * together, so that their cache misses overlap (read-ahead.ts).
  *
+ * An eviction still needs all of its `maxmemory-samples`. With three keys instead of five, the hit rate under scans
+ * falls below that of random samples.
+ *
  * HOT path (benchmark: --parts everyday). A position is a slot plus a fraction of that slot's buckets.
  */
 import { SLOT_COUNT } from '../../slots/slot-set.js';

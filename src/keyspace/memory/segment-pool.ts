@@ -12,8 +12,13 @@
  * Data is stored outside the JavaScript heap because an implementation based on Maps of strings reaches only half of
  * redis-server's throughput, with high tail latency and twice the memory. V8 still counts ArrayBuffers as external
  * memory and runs a garbage collection of 6 to 9 ms for almost every segment. SharedArrayBuffers are not counted, but
- * copying to and from them takes twice as long. Idle memory is released all at once. Releasing 300 MB keeps an OS
- * thread busy for 20 ms.
+ * copying to and from them takes twice as long. Resizable buffers and WebAssembly memory cause as many collections, and
+ * are slower to access.
+ *
+ * Each segment is allocated alone, in its own buffer. Allocating several at once makes V8 collect synchronously, which
+ * stalls for longer. In a shared buffer, one stale view would keep all segments after FLUSHALL.
+ *
+ * Idle memory is released all at once. Releasing 300 MB keeps an OS thread busy for 20 ms.
  */
 
 export const SEG_BYTES = 1 << 24;

@@ -10,6 +10,8 @@
  * A run may be killed, or last too long to write the cache. The first run therefore leaves an empty file, and a run
  * that finds this file writes the cache as soon as its server has started. That delays it by about 25 ms, which would
  * be wasted in the only run of a container or a CI job.
+ *
+ * A V8 startup snapshot is no faster than this cache. A part for each group of commands would save only 1 ms.
  */
 import fs, { existsSync, readFileSync, statSync } from 'node:fs';
 import { join, sep } from 'node:path';
