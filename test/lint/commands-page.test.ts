@@ -35,30 +35,30 @@ function table(header: readonly string[], rows: readonly (readonly string[])[]):
 /** Names the profiles that have a row, or returns '' if all have it. */
 const onlyIn = (flags: string): string => flags.split(' ').filter(isProfileName).map(code).join(', ');
 
-/** A command such as CLIENT, which does nothing but hold its subcommands, gets no line of its own. */
+/** A command such as CLIENT, which does nothing but hold its subcommands, gets no line, and neither does its HELP. */
 const listed = (rows: readonly Row[]): Row[] =>
-  rows.filter(([, , , , , , summary]) => !summary.startsWith('Groups the subcommands')).sort(byName);
+  rows
+    .filter(([name, , , , , , summary]) => !summary.startsWith('Groups the subcommands') && !name.endsWith('|help'))
+    .sort(byName);
 
-function commandCells([name, , flags, , since, , summary]: Row): string[] {
-  return [
-    code(name.replace('|', ' ').toUpperCase()),
-    hasFlag(flags, 'extension') ? EXTENSION : onlyIn(flags) || since,
-    summary,
-  ];
+function commandCells([name, , flags, , , , summary]: Row): string[] {
+  const note = hasFlag(flags, 'extension') ? `An ${EXTENSION}.` : onlyIn(flags) && `(${onlyIn(flags)})`;
+  return [code(name.replace('|', ' ').toUpperCase()), `${summary} ${note}`.trim()];
 }
 
 /** Several entries of GROUPS can share a name. */
 function commandSection(group: string): string {
   const rows = GROUPS.filter(({ name }) => name === group).flatMap(({ rows }) => rows);
-  return `### ${group}\n\n${table(['Command', 'Since', 'Summary'], listed(rows).map(commandCells))}`;
+  return `### ${group}\n\n${table(['Command', 'Summary'], listed(rows).map(commandCells))}`;
 }
 
 function moduleSection({ name, commands }: BuiltinModule): string {
   const { partOf } = MODULES[name];
   const condition = partOf ? `Only in ${code(partOf)}.` : `Needs ${code(`--modules ${name}`)}.`;
+  // The condition names the profile of the whole module.
   const rows = listed(commands.rows)
     .map(commandCells)
-    .map(([command, since, summary]) => [command, since === EXTENSION ? `${summary} An ${EXTENSION}.` : summary]);
+    .map(([command, summary]) => [command, summary.replace(` (${code(partOf ?? '')})`, '')]);
   return `### ${name}\n\n${condition}\n\n${table(['Command', 'Summary'], rows)}`;
 }
 
@@ -72,6 +72,10 @@ function directiveCells([name, kind, initial, range, flags, , description]: Dire
 }
 
 const hasNoEffect = ([, , , , , , description]: DirectiveRow): boolean => description.startsWith(NO_EFFECT);
+/** Such directives of the server share the last row of their table. */
+const isIgnored = ([, , , , , , description]: DirectiveRow): boolean => description.startsWith('No effect in sextet');
+const entryOf = ([name, , initial, , flags]: DirectiveRow): string =>
+  `${code(name)} (${code(initial) || 'empty'}${hasFlag(flags, 'start') ? ', immutable' : ''})`;
 
 function directiveSections(): string {
   const titleOf = (row: DirectiveRow): string => {
@@ -82,7 +86,10 @@ function directiveSections(): string {
   };
   const rows = DIRECTIVES.filter((row) => !hasNoEffect(row)).sort(byName);
   const section = (title: string): string => {
-    const cells = rows.filter((row) => titleOf(row) === title).map(directiveCells);
+    const own = rows.filter((row) => titleOf(row) === title);
+    const cells = own.filter((row) => !isIgnored(row)).map(directiveCells);
+    const ignored = own.filter(isIgnored).map(entryOf);
+    if (ignored.length > 0) cells.push([ignored.join(', '), '', 'No effect in sextet.']);
     return `### ${title}\n\n${table(['Directive', 'Default', 'Description'], cells)}`;
   };
   return [...new Set(rows.map(titleOf))].sort().map(section).join('\n\n');
@@ -91,8 +98,6 @@ function directiveSections(): string {
 /** Has one line for each reason. */
 function noEffectTable(): string {
   const rows = DIRECTIVES.filter(hasNoEffect).sort(byName);
-  const entryOf = ([name, , initial, , flags]: DirectiveRow): string =>
-    `${code(name)} (${code(initial) || 'empty'}${hasFlag(flags, 'start') ? ', immutable' : ''})`;
   const reasonOf = ([, , , , , , description]: DirectiveRow): string =>
     description.slice(NO_EFFECT.length).replace(/^(?!maxmemory)./, (first) => first.toUpperCase());
   const entriesOf = (reason: string): string[] => rows.filter((row) => reasonOf(row) === reason).map(entryOf);
@@ -131,8 +136,8 @@ The commands of Redis 7.0.15 work as they do there, except as listed in [DIFFERE
 
 ## Commands
 
-\`COMMAND DOCS <name>\` returns a command's arguments. "Since" is the Redis version that added the command. A
-command that Redis 7.0 lacks shows the profiles that have it instead.
+\`COMMAND DOCS <name>\` returns a command's arguments and the version that added it. For a command that Redis 7.0 lacks,
+the profiles that have it are in parentheses. The HELP subcommands are not listed.
 
 ${[...groups.map(commandSection), ...BUILTIN_MODULES.map(moduleSection)].join('\n\n')}
 
@@ -142,9 +147,8 @@ Set a directive in redis.conf, as \`--name value\` on the command line of \`sext
 CONFIG SET refuses an immutable directive, and needs \`enable-protected-configs\` for a protected one. redis.conf also
 accepts \`include\`, \`loadmodule\`, \`user\` and \`rename-command\`.
 
-Most descriptions give the directive's meaning in Redis. That includes those of
-[Redis 7.0](DIFFERENCES.md#directives-without-effect) and of [newer servers](PROFILES.md#directives) that are marked
-as having no effect. The defaults can differ by profile.
+Most descriptions give the directive's meaning in Redis. The defaults can differ by profile. The last row of a table
+lists the directives that are accepted and have no effect, with their defaults.
 
 ${directiveSections()}
 
