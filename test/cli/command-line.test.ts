@@ -49,10 +49,11 @@ const rowOf = ({ flags, description, defaultText = '', env }: OptionSpec<unknown
 const rowsIn = (section: string) => (section.match(/^\| `-.*/gm) ?? []).map(trimmed);
 const sectionOf = (name: string) => MANUAL.split(/^## /m).find((text) => text.startsWith(`sextet ${name}\n`)) ?? '';
 
-/** Returns the rows that a section takes from the table of `copy` by naming their options. */
-function rowsFromCopy(section: string): string[] {
-  const flags = /takes (`--[^.]*)\sof\s\[`copy`\]/.exec(section)?.[1].match(/--[\w-]+/g) ?? [];
-  return flags.map((flag) => rowsIn(sectionOf('copy')).find((row) => row.split(/[` ]/)[2] === flag) ?? flag);
+/** Returns the rows that a section takes from the table of another subcommand by naming their options. */
+function borrowedRows(section: string): string[] {
+  const [, list = '', name = ''] = /takes\s(`--[^.]*)\sof\s\[`(\w+)`\]/.exec(section) ?? [];
+  const flags = list.match(/--[\w-]+/g) ?? [];
+  return flags.map((flag) => rowsIn(sectionOf(name)).find((row) => row.split(/[` ]/)[2] === flag) ?? flag);
 }
 
 test('docs/CLI.md names the subcommands without --no-color', () => {
@@ -89,7 +90,8 @@ describe.each(SUBCOMMANDS)('sextet $name', ({ name, args, options, examples }) =
     expect(section).toContain(`\n    sextet ${name} [options]${args ? ` ${args}` : ''}\n`);
     const shared = 'url' in options ? [SERVER_OPTIONS, CLIENT_OPTIONS].flatMap(Object.values).map(rowOf) : [];
     const own = specs.filter(({ flags }) => flags !== '--no-color').map(rowOf);
-    expect([...rowsFromCopy(section), ...rowsIn(section)]).toEqual(own.filter((row) => !shared.includes(row)));
+    const documented = [...borrowedRows(section), ...rowsIn(section)];
+    expect(documented.sort()).toEqual(own.filter((row) => !shared.includes(row)).sort());
   });
 });
 
