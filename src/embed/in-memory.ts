@@ -17,8 +17,8 @@ import type { Cluster, Data, Server } from './public.js';
 const NOMINAL_PORT = 6379;
 
 export function checkInMemoryOptions(method: string, options: MockServerOptions): void {
-  const { like, compat, modules, config } = COMMON_RULES;
-  checkStartOptions(method, options, { like, compat, modules, config });
+  const { like, compat, modules, config, clock } = COMMON_RULES;
+  checkStartOptions(method, options, { like, compat, modules, config, clock });
 }
 
 export class InMemoryTarget {
@@ -32,22 +32,24 @@ export class InMemoryTarget {
     now: () => number,
     private readonly options: MockServerOptions,
   ) {
+    const { clock = now } = options;
     const context = () => ({
       realHost,
-      clock: new VirtualClock(undefined, now),
+      clock: new VirtualClock(undefined, clock),
       reaches: () => false,
       isOffline: true,
     });
     this.target =
       kind === 'server'
         ? new EmbeddedServer(context(), { ...options, port: NOMINAL_PORT, rest: false })
-        : new EmbeddedCluster(realHost, { ...options, clock: now, rest: false });
+        : new EmbeddedCluster(realHost, { ...options, clock, rest: false });
     reportInexactLike(options);
     this.ready = reportedOnConnect(this.target.start().then(() => saveCodeCache('started')));
   }
 
   /** True if the target was started with at least these options. */
   has(options: MockServerOptions): boolean {
+    if (options.clock !== undefined && options.clock !== this.options.clock) return false;
     const lines = configLines({ ...this.options, compat: resolveLike(this.options).compat ?? 'redis-7.0' });
     return configLines(options)
       .filter(affectsReplies)

@@ -56,8 +56,11 @@ export function serverOf(
 /** Like `serverOf()`, for the cluster of a client or of the port or URL of its first node. */
 export function clusterOf(client?: ioredis.Cluster | number | string): Promise<sextet.Cluster>;
 
-/** The options of a server or cluster of this module. Those of its first client override those of `configure()`. */
-export type MockServerOptions = Pick<sextet.CommonOptions, 'like' | 'compat' | 'modules' | 'config'>;
+/**
+ * The options of a server or cluster of this module. Those of its first client override those of `configure()`.
+ * The default `clock` is `() => Date.now()`, which follows fake timers.
+ */
+export type MockServerOptions = Pick<sextet.CommonOptions, 'like' | 'compat' | 'modules' | 'config' | 'clock'>;
 
 /** The options of ioredis, `MockServerOptions`, and one more. */
 export interface MockOptions extends ioredis.RedisOptions, MockServerOptions {

@@ -4,7 +4,7 @@
  *   new Redis(6379, 'cache') ─▶ Connector ─▶ in-memory stream ─▶ the server for 'cache:6379'
  *
  * The address only selects a server; nothing connects to it. Commands wait in the offline queue of ioredis until the
- * server has started and holds the `data`. The servers follow `Date.now()`, as ioredis-mock does.
+ * server has started and holds the `data`. By default, the servers follow `Date.now()`, as ioredis-mock does.
  */
 import type { EventEmitter } from 'node:events';
 import type { Duplex } from 'node:stream';
@@ -58,9 +58,9 @@ function configure(options: MockServerOptions): void {
 function applyServerOptions(
   kind: 'server' | 'cluster',
   address: string,
-  { like, compat, modules, config }: MockServerOptions,
+  { like, compat, modules, config, clock }: MockServerOptions,
 ): void {
-  const given = Object.entries({ like, compat, modules, config }).filter(([, value]) => value !== undefined);
+  const given = Object.entries({ like, compat, modules, config, clock }).filter(([, value]) => value !== undefined);
   if (given.length === 0) return;
   const options = Object.fromEntries(given);
   bundle.checkInMemoryOptions(kind === 'server' ? 'Redis' : 'Cluster', options);

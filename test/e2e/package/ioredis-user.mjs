@@ -103,4 +103,18 @@ assert.equal(await new Cluster(seeds).call('JSON.GET', 'cart'), null);
 
 assert.equal(await new Redis({ db: 2 }).dbsize(), 0);
 assert.equal(await new Cluster(seeds).get('a'), null);
+
+// With a frozen `Date.now()`, a blocking command times out only on the real clock.
+assert.throws(() => configure({ clock: 'real' }), /has already started/);
+assert.throws(() => configure({ clock: 'fake' }), /'clock' of configure\(\) must be/);
+await closeAll();
+const { now } = Date;
+Date.now = () => 1_000_000;
+configure({});
+assert.equal((await new Redis().time())[0], '1000');
+assert.equal((await new Redis(6380, { clock: () => 2_000_000 }).duplicate().time())[0], '2000');
+await closeAll();
+configure({ clock: 'real' });
+for (const client of [new Redis(), new Cluster(seeds)]) assert.equal(await client.blpop('none', 0.01), null);
+Date.now = now;
 console.log('done');
