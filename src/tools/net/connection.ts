@@ -298,9 +298,10 @@ export class Connection<Where extends ServerAddress = Address> {
   private onDown(error: Error | null): void {
     const prefix = this.isUp ? this.name : `Cannot connect to ${this.name}`;
     if (error instanceof TlsError) return this.fail(new TlsError(error.kind, `${prefix}: ${error.message}`));
+    const isRefused = (error as NodeJS.ErrnoException | null)?.code === 'ECONNREFUSED';
     // A Node.js server verifies the client certificate after the handshake, and rejects it by closing the connection
-    // without an alert.
-    if (this.isUp && !this.hasReplied && this.tls?.hasCertificate)
+    // without an alert. A refused connection has reached no server, even if nock has reported a handshake.
+    if (this.isUp && !this.hasReplied && this.tls?.hasCertificate && !isRefused)
       return this.fail(new TlsError('refuses the certificate', `${this.name} closed the connection without a reply`));
     const reason = error?.message ?? CLOSED;
     this.fail(new Interrupted(`${prefix}: ${reason}`, error === null ? {} : { cause: error }));

@@ -68,6 +68,19 @@ test('a socket that only reports a connection neither occupies a port nor hides 
   expect(run(['--input-type=module', '-e', script])).toBe('undefined\nSTART_FAILED\n');
 });
 
+test('a TLS server in a child process starts although a socket reports a handshake before the child listens', () => {
+  const script = `import { startServer } from 'sextet'; import { TLSSocket } from 'node:tls';
+    const { connect } = TLSSocket.prototype;
+    TLSSocket.prototype.connect = function (...args) {
+      process.nextTick(() => this.emit('secureConnect'));
+      return connect.apply(this, args);
+    };
+    const server = await startServer({ isolation: 'process', tls: true });
+    console.log(await server.command('PING'));
+    await server.close();`;
+  expect(run(['--input-type=module', '-e', script])).toBe('PONG\n');
+});
+
 test('sextet/ioredis opens no port, so it works while another program has 6379', () => {
   // The test must not touch the machine's own port 6379, so it redirects every attempt.
   const script = `import net from 'node:net'; import Redis from 'sextet/ioredis';
