@@ -6,6 +6,7 @@ test.each([
   ['--primaries 2 --sentinel', '--primaries needs --cluster'],
   ['--replicas 1', '--replicas needs --cluster'],
   ['--sentinel --port 26379', '--port needs a server or a cluster'],
+  ['--sentinel --port 26380', 'sextet shims'],
 ])('exec %s is a usage error', async (flags, message) => {
   const { command, options } = parseCommandLine(['exec', ...flags.split(' '), 'true'], {});
   await expect(command.run(options)).rejects.toThrow(message);

@@ -82,3 +82,7 @@ test.each([{ sentinels: 0 }, { name: 'a,b' }, { isolation: 'process' }, { port: 
     await expect(startSentinel(options as SentinelOptions)).rejects.toMatchObject({ code: 'INVALID_OPTION' });
   },
 );
+
+test('the refusal of a fixed port points to the shims', async () => {
+  await expect(startSentinel({ port: 26379 } as SentinelOptions)).rejects.toThrow('sextet shims');
+});

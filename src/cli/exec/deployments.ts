@@ -21,7 +21,10 @@ export async function startDeployments(options: ExecOptions, terminal: Terminal,
   if (replicas !== null && !cluster && !sentinel)
     throw new UsageError('--replicas needs --cluster, --proxy or --sentinel');
   if (port !== null && !standalone && !cluster)
-    throw new UsageError('--port needs a server or a cluster; a Sentinel group always takes free ports');
+    throw new UsageError(
+      '--port needs a server or a cluster; a Sentinel group always takes free ports. ' +
+        "For fixed ports, run redis-server and redis-sentinel from 'sextet shims'.",
+    );
   if (rest && !standalone && !cluster) throw new UsageError('--rest needs a server or a cluster');
 
   // The server has a bundle of its own, with a code cache.

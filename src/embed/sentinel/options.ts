@@ -26,6 +26,11 @@ const RULES: Rules<SentinelOptions & CommonOptions> = {
 };
 
 export function checkSentinelOptions(options: SentinelOptions & CommonOptions): void {
+  if (Object(options).port !== undefined)
+    throw invalidOption(
+      "startSentinel() has no option 'port', because it always takes free ports. " +
+        "For fixed ports, run redis-server and redis-sentinel from 'sextet shims'.",
+    );
   checkStartOptions('startSentinel', options, RULES);
   if (options.isolation === 'process') throw invalidOption("startSentinel() does not support isolation: 'process'");
 }
