@@ -7,6 +7,7 @@
  *
  * HOT path (benchmarks: BF.ADD, PFADD).
  */
+import { createMurmurKernel, MURMUR_STEP_BYTES, type MurmurKernel } from './murmur-kernel.js';
 import type { Slice } from './slice.js';
 
 /** The multiplier 0xc6a4a7935bd1e995 as 32-bit halves. The low half is also the multiplier of MurmurHash2. */
@@ -14,6 +15,13 @@ export const MURMUR_HIGH = 0xc6a4a793 | 0;
 export const MURMUR_LOW = 0x5bd1e995;
 const LOW_1 = 0x5bd1;
 const LOW_0 = 0xe995;
+/** For a shorter input, the copy to the kernel takes more time than it saves. */
+export const MURMUR_KERNEL_FROM = 256;
+/** The kernel takes time to start and reserves address space, so a few long inputs do not start it. */
+export const MURMUR_KERNEL_AFTER_BYTES = 256 << 10;
+
+let kernel: MurmurKernel | null | undefined;
+let bytesBeforeKernel = 0;
 
 /** Multiplies a 64-bit number by the 64-bit multiplier and returns the high 32 bits of the 64-bit result. */
 export function multiplyHigh(high: number, low: number): number {
@@ -35,6 +43,12 @@ export class Murmur64 {
     let high = seedHigh ^ multiplyHigh(0, len);
     const end = off + len;
     let p = off;
+    if (len >= MURMUR_KERNEL_FROM) {
+      this.high = high;
+      this.low = low;
+      p += this.mixInKernel(view, off, len);
+      ({ high, low } = this);
+    }
     for (; p + 8 <= end; p += 8) {
       const word = view.getInt32(p, true);
       const up = multiplyHigh(view.getInt32(p + 4, true), word);
@@ -54,6 +68,19 @@ export class Murmur64 {
     low ^= high >>> 15;
     this.high = multiplyHigh(high, low);
     this.low = Math.imul(low, MURMUR_LOW) ^ (this.high >>> 15);
+  }
+
+  /** Mixes the start of the input into `high` and `low`. Returns the number of bytes, which is 0 without a kernel. */
+  private mixInKernel(view: DataView, off: number, len: number): number {
+    if (kernel === undefined) {
+      bytesBeforeKernel += len;
+      if (bytesBeforeKernel <= MURMUR_KERNEL_AFTER_BYTES) return 0;
+      kernel = createMurmurKernel();
+    }
+    if (kernel === null) return 0;
+    const n = len - (len % MURMUR_STEP_BYTES);
+    kernel(this, view, off, n);
+    return n;
   }
 }
 

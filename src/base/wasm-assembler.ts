@@ -19,6 +19,7 @@ const OPCODES: Readonly<Record<string, number>> = {
   'i32.clz': 0x67, 'i32.add': 0x6a, 'i32.sub': 0x6b, 'i32.mul': 0x6c,
   'i32.and': 0x71, 'i32.or': 0x72, 'i32.shl': 0x74, 'i32.shr_u': 0x76,
   'i64.ctz': 0x7a, 'i64.xor': 0x85, 'i64.add': 0x7c, 'i64.mul': 0x7e, 'i64.div_u': 0x80, 'i64.rem_u': 0x82,
+  'i64.shr_u': 0x88,
   'i32.wrap_i64': 0xa7, 'i64.extend_i32_u': 0xad, 'i64.trunc_f64_s': 0xb0, 'f64.convert_i64_s': 0xb9,
   'f64.store': 0x39, 'f32.add': 0x92, 'f64.add': 0xa0, 'f64.convert_i32_s': 0xb7, 'f64.promote_f32': 0xbb,
 };
@@ -27,6 +28,8 @@ const SIMD_PREFIX = 0xfd;
 const SIMD_OPCODES: Readonly<Record<string, number>> = {
   'v128.load': 0x00, 'v128.load8x8_s': 0x01, 'v128.load8x8_u': 0x02, 'v128.load16x4_s': 0x03, 'v128.store': 0x0b,
   'i32x4.splat': 0x11, 'i32x4.extract_lane': 0x1b, 'f32x4.extract_lane': 0x1f, 'f64x2.extract_lane': 0x21,
+  'i8x16.splat': 0x0f, 'i8x16.eq': 0x23, 'i8x16.add': 0x6e,
+  'i16x8.sub': 0x91, 'i16x8.extadd_pairwise_i8x16_s': 0x7c,
   'v128.and': 0x4e, 'v128.or': 0x50, 'v128.xor': 0x51,
   'i8x16.swizzle': 0x0e, 'i8x16.popcnt': 0x62, 'i8x16.max_u': 0x79,
   'i16x8.mul': 0x95, 'i16x8.extadd_pairwise_i8x16_u': 0x7d, 'i32x4.extadd_pairwise_i16x8_u': 0x7f,

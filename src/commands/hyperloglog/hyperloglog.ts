@@ -12,12 +12,12 @@ import type { ReplyWriter } from '../../resp/writer.js';
 import { CARDINALITY_AT, CORRUPT, HEADER_BYTES, STALE, STALE_AT } from './buffer.js';
 import { estimate } from './estimate.js';
 import { hashElement } from './hash.js';
-import { countUnpacked, raise, REGISTER_BITS, REGISTER_COUNT } from './registers.js';
+import { RANK_COUNT, raise, REGISTER_BITS, REGISTER_COUNT } from './registers.js';
 import { countRegisters, scratch, isDense, storeScratch, sketchAt, loadScratch, mergeInto } from './sketch.js';
 import { emptyUnion, type Union } from './union.js';
 
 /** Scratch space, which is cleared before each use. */
-const histogram = new Int32Array(64);
+const histogram = new Int32Array(RANK_COUNT);
 
 /** PFADD key [element …] */
 export function pfadd(request: Request, reply: ReplyWriter, db: Database): void {
@@ -102,9 +102,7 @@ function countUnion(request: Request, reply: ReplyWriter, db: Database): void {
     if (e === WRONG) return;
     if (e !== NONE && !mergeInto(union, e, db)) return reply.error(ERRORS.CORRUPT_HYPERLOGLOG);
   }
-  histogram.fill(0);
-  countUnpacked(histogram, union.byFours);
-  const count = estimate(histogram);
+  const count = estimate(union.count());
   if (Number.isSafeInteger(count)) reply.integer(count);
   else reply.bigInteger(asLong(count));
 }

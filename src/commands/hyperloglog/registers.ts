@@ -15,6 +15,8 @@ export const REGISTER_COUNT = 1 << REGISTER_BITS;
 /** The size of all registers in the dense encoding. */
 export const PACKED_BYTES = (REGISTER_COUNT / 4) * 3;
 const HIGHEST = 63;
+/** The number of values that a register can hold, and so the length of a histogram. */
+export const RANK_COUNT = HIGHEST + 1;
 
 /** Reads register `index` from the dense registers that start at `from`. */
 export function registerAt(bytes: Uint8Array, from: number, index: number): number {

@@ -11,9 +11,8 @@ import type { Database } from '../../keyspace/database.js';
 import type { Request } from '../../resp/request.js';
 import type { ReplyWriter } from '../../resp/writer.js';
 import { DENSE, DENSE_BYTES, HllBuffer, ENCODING_AT, HEADER_BYTES, SPARSE } from './buffer.js';
-import { countPacked } from './registers.js';
 import { countRuns, raiseToRuns } from './sparse.js';
-import type { Union } from './union.js';
+import { emptyUnion, type Union } from './union.js';
 
 /** 'HYLL' as a big-endian integer. */
 const MAGIC = 0x48594c4c;
@@ -39,11 +38,13 @@ export function isDense(e: number, db: Database): boolean {
   return db.bytes(e)[db.valueOffset(e) + ENCODING_AT] === DENSE;
 }
 
-/** Adds the registers to a histogram. Returns false if they are corrupt. */
+/** Counts the registers in a histogram that starts at zero. Returns false if they are corrupt. */
 export function countRegisters(histogram: Int32Array, e: number, db: Database): boolean {
   const at = db.valueOffset(e);
   if (!isDense(e, db)) return countRuns(histogram, db.bytes(e), at + HEADER_BYTES, at + db.valueLength(e));
-  countPacked(histogram, db.bytes(e), at + HEADER_BYTES);
+  const union = emptyUnion();
+  union.merge(db.bytes(e), at + HEADER_BYTES);
+  histogram.set(union.count());
   return true;
 }
 

@@ -1,16 +1,16 @@
 /**
  * The union of several HyperLogLogs, with one byte per register, for PFCOUNT and PFMERGE.
  *
- *   memory   │ registers │ a copy of the dense encoding │ two byte orders │
+ *   memory   │ registers │ a copy of the dense encoding │ two byte orders │ histogram │
  *
- * WebAssembly SIMD converts 16 registers at a time from and to the dense encoding. The module is compiled on first use.
- * Without it, the loops of registers.ts do the same.
+ * WebAssembly SIMD converts 16 registers at a time from and to the dense encoding, and counts them. The module is
+ * compiled on first use. Without it, the loops of registers.ts do the same.
  *
  * HOT path (benchmark: official).
  */
 import { assembleModule } from '../../base/wasm-assembler.js';
 import { instantiateWithMemory } from '../../base/wasm.js';
-import { pack, PACKED_BYTES, raiseToPacked, REGISTER_COUNT } from './registers.js';
+import { countUnpacked, pack, PACKED_BYTES, RANK_COUNT, raiseToPacked, REGISTER_COUNT } from './registers.js';
 
 export interface Union {
   readonly registers: Uint8Array;
@@ -20,6 +20,8 @@ export interface Union {
   merge(bytes: Uint8Array, from: number): void;
   /** Writes the dense encoding at `to`. */
   pack(bytes: Uint8Array, to: number): void;
+  /** Returns the number of registers of each rank. The array is valid until the next call. */
+  count(): Int32Array;
 }
 
 let union: Union | null = null;
@@ -33,11 +35,17 @@ export function emptyUnion(): Union {
 
 export function jsUnion(): Union {
   const registers = new Uint8Array(REGISTER_COUNT);
+  const byFours = new Int32Array(registers.buffer);
+  const histogram = new Int32Array(RANK_COUNT);
   return {
     registers,
-    byFours: new Int32Array(registers.buffer),
+    byFours,
     merge: (bytes, from) => raiseToPacked(registers, bytes, from),
     pack: (bytes, to) => pack(registers, bytes, to),
+    count() {
+      countUnpacked(histogram.fill(0), byFours);
+      return histogram;
+    },
   };
 }
 
@@ -45,15 +53,18 @@ const PACKED_AT = REGISTER_COUNT;
 /** The last vector of the dense encoding reaches four bytes past its end. */
 const SPREAD_AT = PACKED_AT + PACKED_BYTES + 16;
 const GATHER_AT = SPREAD_AT + 16;
+const HISTOGRAM_AT = GATHER_AT + 16;
+const MEMORY_BYTES = HISTOGRAM_AT + RANK_COUNT * 4;
 
 export function wasmUnion(): Union | null {
-  const instance = instantiateWithMemory<{ merge(): void; pack(): void }>(assemble(), GATHER_AT + 16);
+  const instance = instantiateWithMemory<{ merge(): void; pack(): void; count(): void }>(assemble(), MEMORY_BYTES);
   if (instance === null) return null;
   const { program, buffer } = instance;
   // Each pair of registers gets a 16-bit lane. In the other direction, each 32-bit lane gives three bytes.
   new Uint8Array(buffer, SPREAD_AT).set([0, 1, 1, 2, 3, 4, 4, 5, 6, 7, 7, 8, 9, 10, 10, 11]);
   new Uint8Array(buffer, GATHER_AT).set([0, 1, 2, 4, 5, 6, 8, 9, 10, 12, 13, 14]);
   const packed = new Uint8Array(buffer, PACKED_AT, PACKED_BYTES);
+  const histogram = new Int32Array(buffer, HISTOGRAM_AT, RANK_COUNT);
   return {
     registers: new Uint8Array(buffer, 0, REGISTER_COUNT),
     byFours: new Int32Array(buffer, 0, REGISTER_COUNT / 4),
@@ -64,6 +75,11 @@ export function wasmUnion(): Union | null {
     pack(bytes, to) {
       program.pack();
       bytes.set(packed, to);
+    },
+    count() {
+      histogram.fill(0);
+      program.count();
+      return histogram;
     },
   };
 }
@@ -89,6 +105,36 @@ function loop(
       (br_if $next (i32.ne (local.tee $register (i32.add $register ${VECTORS.length * 16})) ${REGISTER_COUNT})))`;
 }
 
+/** The registers of one iteration of `counting`. */
+const COUNT_STEP = 512;
+
+/**
+ * Counts one rank after the other, until all registers are counted. Real data has about 20 ranks, and 20 passes of
+ * vector comparisons are faster than one pass that increments a counter in memory for each register.
+ */
+function counting(): string {
+  // A comparison gives -1 in each lane that is equal. A balanced tree lets the CPU add them in parallel.
+  const matches = (at: number, n: number): string =>
+    n === 16
+      ? `(i8x16.eq (v128.load offset=${at} $register) $ranks)`
+      : `(i8x16.add ${matches(at, n / 2)} ${matches(at + n / 2, n / 2)})`;
+  const lane = (i: number): string => `(i32x4.extract_lane ${i} $sums)`;
+  return `
+    (local $rank i32) (local $register i32) (local $count i32) (local $total i32) (local $ranks v128) (local $sums v128)
+    (loop $nextRank
+      (local.set $ranks (i8x16.splat $rank))
+      (local.set $sums (i32x4.splat 0))
+      (local.set $register 0)
+      (loop $next
+        (local.set $sums (i16x8.sub $sums (i16x8.extadd_pairwise_i8x16_s ${matches(0, COUNT_STEP)})))
+        (br_if $next (i32.ne (local.tee $register (i32.add $register ${COUNT_STEP})) ${REGISTER_COUNT})))
+      (local.set $sums (i32x4.extadd_pairwise_i16x8_u $sums))
+      (local.set $count (i32.add (i32.add ${lane(0)} ${lane(1)}) (i32.add ${lane(2)} ${lane(3)})))
+      (i32.store offset=${HISTOGRAM_AT} (i32.shl $rank 2) $count)
+      (local.set $rank (i32.add $rank 1))
+      (br_if $nextRank (i32.ne (local.tee $total (i32.add $total $count)) ${REGISTER_COUNT})))`;
+}
+
 function assemble(): Uint8Array {
   const select = (shift: number, mask: string): string => `(v128.and (i32x4.shr_u $v ${shift}) ${mask})`;
   // The factors 16 and 1 move each pair to the upper 12 bits of its lane.
@@ -103,5 +149,6 @@ function assemble(): Uint8Array {
   return assembleModule({
     merge: loop(SPREAD_AT, { $factors: 0x00010010, $even: 0x003f003f, $odd: 0x3f003f00 }, mergeStep),
     pack: loop(GATHER_AT, { $factors: 0x10000001, $even: 0x003f003f, $odd: 0x0fc00fc0 }, packStep),
+    count: counting(),
   });
 }

@@ -1,10 +1,5 @@
 import { expect, test } from 'vitest';
-import {
-  countUnpacked,
-  PACKED_BYTES,
-  REGISTER_COUNT,
-  registerAt,
-} from '../../../src/commands/hyperloglog/registers.js';
+import { PACKED_BYTES, REGISTER_COUNT, registerAt } from '../../../src/commands/hyperloglog/registers.js';
 import { jsUnion, wasmUnion } from '../../../src/commands/hyperloglog/union.js';
 import { Random } from '../../../src/sim/random.js';
 import { seeds } from '../../support/tries.js';
@@ -28,9 +23,16 @@ test.each(Object.entries({ wasmUnion, jsUnion }))('%s keeps, packs and counts th
     union.pack(packed, at);
     expect(expected.equals(registersOf(packed))).toBe(true);
 
-    const [histogram, counts] = [new Int32Array(64), new Int32Array(64)];
-    countUnpacked(histogram, union.byFours);
+    const counts = new Int32Array(64);
     for (const rank of expected) counts[rank]++;
-    expect(histogram).toEqual(counts);
+    expect(union.count()).toEqual(counts);
+  }
+});
+
+test.each(Object.entries({ wasmUnion, jsUnion }))('%s counts registers that all have one rank', (_, create) => {
+  const union = create();
+  for (const rank of [63, 17, 0]) {
+    union.registers.fill(rank);
+    expect(union.count()).toEqual(new Int32Array(64).fill(REGISTER_COUNT, rank, rank + 1));
   }
 });
