@@ -180,6 +180,13 @@ export class Arena {
     return bytes <= cap && (bytes * 2 >= cap || cap <= 32);
   }
 
+  /** True if the block at `addr` has the size that `alloc` would choose for `bytes` bytes. */
+  fitsExactly(addr: number, bytes: number): boolean {
+    return (
+      this.capacity(addr) === (bytes > SMALL_MAX ? roundUpToPages(bytes) : CLASS_BYTES[CLASS_OF[(bytes + 7) >>> 3]])
+    );
+  }
+
   /** Allocates a block of `bytes` bytes, copies the first `keep` bytes from `addr` into it, and frees `addr`. */
   realloc(addr: number, bytes: number, keep: number): number {
     const fresh = this.alloc(bytes);

@@ -301,13 +301,29 @@ export class Database {
 
   /**
    * Stores a string of `n` bytes, filled in by `write`, under the key in argument `k`. `e` is the result of `find`. The
-   * old value remains readable while `write` runs.
+   * old value remains readable while `write` runs. With `mayReuse`, `write` can get the old entry itself, because the
+   * page faults of a new large block cost more than computing its content.
    */
-  replaceString(e: number, request: Request, k: number, n: number, write: (to: number) => void): void {
-    const to = e === NONE ? this.create(request, k, STRING_RAW, n) : this.move(e, STRING_RAW, NO_EXPIRY, n);
+  replaceString(
+    e: number,
+    request: Request,
+    k: number,
+    n: number,
+    mayReuse: boolean,
+    write: (to: number) => void,
+  ): void {
+    if (e === NONE) return write(this.create(request, k, STRING_RAW, n));
+    const to = mayReuse && this.canReuse(e, n) ? e : this.move(e, STRING_RAW, NO_EXPIRY, n);
     write(to);
-    if (e !== NONE) this.overwrote(request, k, this.type(e), TYPE_STRING);
-    if (e !== NONE) this.discard(e, this.engine.lazily.serverDelete);
+    this.overwrote(request, k, this.type(e), TYPE_STRING);
+    if (to !== e) this.discard(e, this.engine.lazily.serverDelete);
+  }
+
+  /** True if `e` looks like a new entry for a raw string of `n` bytes, and no snapshot still reads it. */
+  private canReuse(e: number, n: number): boolean {
+    const meta = this.meta(e);
+    if (this.kind(e) !== STRING_RAW || (meta & EXTRA) !== 0 || this.valueLength(e) !== n) return false;
+    return this.arena.fitsExactly(e, keyStart(meta) + this.keyLength(e) + n) && !this.engine.snapshot?.isOpenString(e);
   }
 
   /** Stores `bytes` under the key in argument `k` and keeps its TTL. `e` is the result of `find`. */

@@ -53,6 +53,10 @@ const MODELS = {
       'BITOP NOT other k', 'SETRANGE other 200000 v',
     ],
   },
+  'BITOP result': {
+    fill: `SET k ${STRING}; BITOP NOT k k`,
+    changes: ['BITOP NOT k k', 'BITOP XOR k k other', 'SETBIT k bit 1'],
+  },
 };
 
 describe.each(Object.entries(FORMATS))('%s', (_, { create, load }) => {

@@ -19,6 +19,11 @@ type SetOperation = (typeof SET_OPERATIONS)[number];
 
 const OPERATIONS: readonly Operation[] = ['and', 'or', 'xor', 'not'];
 const SET_OPERATIONS = ['diff', 'diff1', 'andor', 'one'] as const;
+/** The kernel's operation for each further source. NOT has none. */
+// biome-ignore format: a table
+const STEPS = {
+  and: 'and', or: 'or', xor: 'xor', not: 'not', diff: 'andNot', diff1: 'or', andor: 'or', one: 'once',
+} as const;
 const FIRST_SOURCE = 3;
 /** For shorter strings, the copies to and from the kernel take more time than it saves. */
 const LONG_BYTES = 256;
@@ -45,9 +50,12 @@ export function bitop(request: Request, reply: ReplyWriter, db: Database, sessio
   // An empty result deletes an expired destination with a `del` event, not an `expired` event.
   const before = length > 0 ? db.find(request, 2) : db.peekIncludingExpired(request, 2);
   if (length > 0) {
-    db.replaceString(before, request, 2, length, (to) => {
-      if (operation !== undefined) (length < LONG_BYTES ? combineShort : combine)(operation, db, sources, to, length);
-      else if (setOperation !== undefined) combineSets(setOperation, db, sources, to, length);
+    const isShort = operation !== undefined && length < LONG_BYTES;
+    // `combine` reads a chunk of every source before it writes that chunk, so a source can be overwritten too.
+    const mayReuse = !isShort || !sources.includes(before);
+    db.replaceString(before, request, 2, length, mayReuse, (to) => {
+      if (isShort) combineShort(operation, db, sources, to, length);
+      else combine((operation ?? setOperation)!, db, sources, to, length);
     });
     db.wrote(request, 2, EVENT.set, 1);
   } else if (before !== NONE) {
@@ -87,55 +95,34 @@ function apply(operation: Operation, a: number, b: number): number {
 }
 
 /** Computes the result one chunk at a time. */
-function combine(operation: Operation, db: Database, sources: readonly number[], to: number, length: number): void {
-  const bits = getKernel();
-  const result = db.bytes(to);
-  const first = db.valueOffset(to);
-  for (let at = 0; at < length; at += CHUNK_BYTES) {
-    const size = Math.min(CHUNK_BYTES, length - at);
-    readChunk(db, sources[0], at, size, bits.into);
-    if (operation === 'not') {
-      bits.from.fill(0xff, 0, size);
-      bits.xor(size);
-    } else
-      for (let i = 1; i < sources.length; i++) {
-        readChunk(db, sources[i], at, size, bits.from);
-        bits[operation](size);
-      }
-    result.set(size < CHUNK_BYTES ? bits.into.subarray(0, size) : bits.into, first + at);
-  }
-}
-
-/** Computes a set operation one chunk at a time, from the union of the other sources and the bits seen twice. */
-function combineSets(
-  operation: SetOperation,
+function combine(
+  operation: Operation | SetOperation,
   db: Database,
   sources: readonly number[],
   to: number,
   length: number,
 ): void {
-  const words = Math.ceil(Math.min(CHUNK_BYTES, length) / 4);
-  const [chunk, union, repeated] = [new Int32Array(words), new Int32Array(words), new Int32Array(words)];
-  const bytes = new Uint8Array(chunk.buffer);
+  const bits = getKernel();
+  const result = db.bytes(to);
+  const first = db.valueOffset(to);
+  // These two start with the union of the other sources, and apply the first source last.
+  const isFirstLast = operation === 'diff1' || operation === 'andor';
+  const start = isFirstLast ? 1 : 0;
+  const step = STEPS[operation];
   for (let at = 0; at < length; at += CHUNK_BYTES) {
     const size = Math.min(CHUNK_BYTES, length - at);
-    union.fill(0);
-    repeated.fill(0);
-    for (let k = 1; k < sources.length; k++) {
-      readChunk(db, sources[k], at, size, bytes);
-      for (let i = 0; i < words; i++) {
-        repeated[i] |= union[i] & chunk[i];
-        union[i] |= chunk[i];
-      }
+    readChunk(db, sources[start], at, size, bits.into);
+    if (operation === 'not') bits.not(size);
+    if (operation === 'one') bits.repeated.fill(0, 0, size);
+    for (let i = start + 1; i < sources.length; i++) {
+      readChunk(db, sources[i], at, size, bits.from);
+      bits[step](size);
     }
-    readChunk(db, sources[0], at, size, bytes);
-    for (let i = 0; i < words; i++) {
-      if (operation === 'diff') chunk[i] &= ~union[i];
-      else if (operation === 'diff1') chunk[i] = union[i] & ~chunk[i];
-      else if (operation === 'andor') chunk[i] &= union[i];
-      else chunk[i] = (chunk[i] ^ union[i]) & ~repeated[i];
+    if (isFirstLast) {
+      readChunk(db, sources[0], at, size, bits.from);
+      bits[operation === 'andor' ? 'and' : 'andNot'](size);
     }
-    db.bytes(to).set(bytes.subarray(0, size), db.valueOffset(to) + at);
+    result.set(size < CHUNK_BYTES ? bits.into.subarray(0, size) : bits.into, first + at);
   }
 }
 

@@ -2,7 +2,7 @@
  * The inner loops of BITOP and BITCOUNT for long strings, 64 or 128 bits at a time.
  *
  *   key a ──copy──▶ into ─┐
- *   key b ──copy──▶ from ─┴─ and, or, xor ──▶ into ──copy──▶ the result, in chunks of 16 KiB
+ *   key b ──copy──▶ from ─┴─ and, or, xor … ──▶ into ──copy──▶ the result, in chunks of 16 KiB
  *
  * WebAssembly has the 64-bit words and popcount instruction that JavaScript lacks. The module is compiled on first use.
  * WebAssembly memory reserves gigabytes of address space. If the OS refuses the reservation, a JavaScript fallback with
@@ -15,28 +15,35 @@ import { END, FUNCTION, get, I32, I64, instantiate, named, number, section, set 
 export const CHUNK_BYTES = 1 << 14;
 /** One page of WebAssembly memory. Counting waits for the copy from main memory, which is faster in longer pieces. */
 export const MEMORY_BYTES = 1 << 16;
+/** Each loop iteration processes this many bytes. `number` cannot encode 64 to 127 for `i32.const`. */
+export const STEP_BYTES = 256;
+const FROM_AT = CHUNK_BYTES;
+const REPEATED_AT = 2 * CHUNK_BYTES;
 
-/**
- * Bitwise operations that combine the `from` buffer into the `into` buffer. Lengths are in bytes, and an operation may
- * round its length up to a multiple of `STEP_BYTES`.
- */
-export interface BitKernel {
-  /** The kernel's whole memory, which starts with `into`. */
-  readonly memory: Uint8Array;
-  readonly into: Uint8Array;
-  readonly from: Uint8Array;
+/** Each operation changes `into`. Lengths are in bytes, and may be rounded up to a multiple of `STEP_BYTES`. */
+interface Operations {
+  not(length: number): void;
   and(length: number): void;
   or(length: number): void;
   xor(length: number): void;
-  /** Counts the bits that are set in `memory`. */
-  ones(length: number): number;
+  /** Clears the bits that are set in `from`. */
+  andNot(length: number): void;
+  /** Like `xor`, but a bit that was set in both buffers is added to `repeated` and stays clear from then on. */
+  once(length: number): void;
 }
 
-/** Each loop iteration processes this many bytes. `number` cannot encode 64 to 127 for `i32.const`. */
-export const STEP_BYTES = 256;
-const VECTOR_BYTES = 16;
-const offsets = (step: number, from: number, to: number): number[] =>
-  Array.from({ length: (to - from) / step }, (_, i) => from + i * step);
+interface Buffers {
+  /** The kernel's whole memory, which contains the other buffers. */
+  readonly memory: Uint8Array;
+  readonly into: Uint8Array;
+  readonly from: Uint8Array;
+  readonly repeated: Uint8Array;
+}
+
+export interface BitKernel extends Operations, Buffers {
+  /** Counts the bits that are set in `memory`. It may round its length up as the operations do. */
+  ones(length: number): number;
+}
 
 let kernel: BitKernel | null = null;
 
@@ -52,16 +59,26 @@ export function popcount(word: number): number {
   return Math.imul((n + (n >>> 4)) & 0x0f0f0f0f, 0x01010101) >>> 24;
 }
 
+function buffersIn(buffer: ArrayBuffer): Buffers {
+  return {
+    memory: new Uint8Array(buffer, 0, MEMORY_BYTES),
+    into: new Uint8Array(buffer, 0, CHUNK_BYTES),
+    from: new Uint8Array(buffer, FROM_AT, CHUNK_BYTES),
+    repeated: new Uint8Array(buffer, REPEATED_AT, CHUNK_BYTES),
+  };
+}
+
 // ── JavaScript fallback ─────────────────────────────────────────────────────
 
 export function jsKernel(): BitKernel {
-  const into = new Int32Array(MEMORY_BYTES / 4);
-  const from = new Int32Array(CHUNK_BYTES / 4);
+  const buffer = new ArrayBuffer(MEMORY_BYTES);
+  const [into, from, repeated] = [0, FROM_AT, REPEATED_AT].map((at) => new Int32Array(buffer, at));
   const words = (length: number): number => (length + 3) >> 2;
   return {
-    memory: new Uint8Array(into.buffer),
-    into: new Uint8Array(into.buffer, 0, CHUNK_BYTES),
-    from: new Uint8Array(from.buffer),
+    ...buffersIn(buffer),
+    not(length) {
+      for (let i = words(length) - 1; i >= 0; i--) into[i] = ~into[i];
+    },
     and(length) {
       for (let i = words(length) - 1; i >= 0; i--) into[i] &= from[i];
     },
@@ -70,6 +87,15 @@ export function jsKernel(): BitKernel {
     },
     xor(length) {
       for (let i = words(length) - 1; i >= 0; i--) into[i] ^= from[i];
+    },
+    andNot(length) {
+      for (let i = words(length) - 1; i >= 0; i--) into[i] &= ~from[i];
+    },
+    once(length) {
+      for (let i = words(length) - 1; i >= 0; i--) {
+        repeated[i] |= into[i] & from[i];
+        into[i] = (into[i] ^ from[i]) & ~repeated[i];
+      }
     },
     ones(length) {
       let count = 0;
@@ -81,61 +107,58 @@ export function jsKernel(): BitKernel {
 
 // ── WebAssembly ─────────────────────────────────────────────────────────────
 
-interface Program {
-  readonly memory: WebAssembly.Memory;
-  and(end: number): void;
-  or(end: number): void;
-  xor(end: number): void;
-  ones(end: number): number;
-}
+type Program = Omit<BitKernel, keyof Buffers> & { readonly memory: WebAssembly.Memory };
 
 /** Creates the WebAssembly kernel. Returns null without WebAssembly SIMD, or if its memory cannot be reserved. */
 export function wasmKernel(): BitKernel | null {
   const program = instantiate<Program>(moduleBytes());
-  if (program === null) return null;
-  const { memory, and, or, xor, ones } = program;
-  const end = (length: number): number => (length + STEP_BYTES - 1) & -STEP_BYTES;
-  return {
-    memory: new Uint8Array(memory.buffer),
-    into: new Uint8Array(memory.buffer, 0, CHUNK_BYTES),
-    from: new Uint8Array(memory.buffer, CHUNK_BYTES, CHUNK_BYTES),
-    and: (length) => and(end(length)),
-    or: (length) => or(end(length)),
-    xor: (length) => xor(end(length)),
-    ones: (length) => ones(end(length)),
-  };
+  return program === null ? null : { ...program, ...buffersIn(program.memory.buffer) };
 }
+
+const VECTOR_BYTES = 16;
+const offsets = (step: number, from: number, to: number): number[] =>
+  Array.from({ length: (to - from) / step }, (_, i) => from + i * step);
 
 const VECTOR = 0xfd;
 const V128 = 0x7b;
-const [AND, OR, XOR] = [0x4e, 0x50, 0x51].map((opcode) => [VECTOR, opcode]);
+const [NOT, AND, AND_NOT, OR, XOR] = [0x4d, 0x4e, 0x4f, 0x50, 0x51].map((opcode) => [VECTOR, opcode]);
 const [POPCNT, ADD, SHIFT_LEFT] = [0x7b, 0x7c, 0x86];
 
-/** Assembles the module. `into` is at address 0 and `from` follows it. Each function loops from `end` down to 0. */
+/**
+ * Assembles the module. `into` is at address 0. The code is written as bytes, because the text assembler would take
+ * 15 ms and 8 MB for these unrolled loops.
+ */
 function moduleBytes(): Uint8Array {
-  const bodies = [combining(AND), combining(OR), combining(XOR), counting()];
+  const binary = (operation: readonly number[]): number[] =>
+    eachVector((at) => store(at, loadVector(at), loadVector(FROM_AT + at), operation));
+  const bodies = {
+    ones: counting(),
+    not: eachVector((at) => store(at, loadVector(at), NOT)),
+    and: binary(AND),
+    or: binary(OR),
+    xor: binary(XOR),
+    andNot: binary(AND_NOT),
+    once: eachVector(once),
+  };
+  const names = Object.keys(bodies);
   return Uint8Array.from([
     ...[0, 97, 115, 109, 1, 0, 0, 0],
     ...section(1, [FUNCTION, 1, I32, 0], [FUNCTION, 1, I32, 1, I32]),
-    ...section(3, [0], [0], [0], [1]),
+    ...section(3, ...names.map((name) => [name === 'ones' ? 1 : 0])),
     ...section(5, [0, 1]), // one page of memory
-    ...section(
-      7,
-      named('memory', 2, 0),
-      named('and', 0, 0),
-      named('or', 0, 1),
-      named('xor', 0, 2),
-      named('ones', 0, 3),
-    ),
-    ...section(10, ...bodies.map((body) => [...number(body.length), ...body])),
+    ...section(7, named('memory', 2, 0), ...names.map((name, i) => named(name, 0, i))),
+    ...section(10, ...Object.values(bodies).map((body) => number(body.length).concat(body))),
   ]);
 }
 
-/** Returns the function body that computes `into[i] = into[i] OP from[i]` for the given opcode. */
-function combining(operation: readonly number[]): number[] {
-  const both = (at: number): number[] => [...loadVector(at), ...loadVector(CHUNK_BYTES + at), ...operation];
-  const step = offsets(VECTOR_BYTES, 0, STEP_BYTES).flatMap((at) => [...get(0), ...both(at), ...storeVector(at)]);
-  return [0, ...downToZero(step), END];
+/** Returns the body of a function that runs `step` for the offset of each vector. */
+function eachVector(step: (at: number) => number[]): number[] {
+  return [0, ...downToZero(offsets(VECTOR_BYTES, 0, STEP_BYTES).flatMap(step)), END];
+}
+
+function once(at: number): number[] {
+  const [into, from, repeated] = [at, FROM_AT + at, REPEATED_AT + at].map(loadVector);
+  return [...store(REPEATED_AT + at, into, from, AND, repeated, OR), ...store(at, into, from, XOR, repeated, AND_NOT)];
 }
 
 /** The locals of `counting`. Each bit of the vector `DIGITS[d]` counts 2^d. */
@@ -183,9 +206,15 @@ function tee(local: number): number[] {
   return [0x22, local];
 }
 
-/** Wraps `body` in the loop `do { end -= STEP_BYTES; … } while (end != 0)`. */
+/** Rounds the parameter `end` up to a whole step, and runs `do { end -= STEP_BYTES; body } while (end != 0)`. */
 function downToZero(body: readonly number[]): number[] {
-  return [0x03, 0x40, ...get(0), 0x41, ...number(STEP_BYTES), 0x6b, ...set(0), ...body, ...get(0), 0x0d, 0, END];
+  const constant = (n: number): number[] => [0x41, ...number(n)];
+  const [I32_ADD, I32_SUB, I32_MUL, I32_DIV] = [0x6a, 0x6b, 0x6c, 0x6e];
+  const step = constant(STEP_BYTES);
+  return [
+    ...[...get(0), ...constant(STEP_BYTES - 1), I32_ADD, ...step, I32_DIV, ...step, I32_MUL, ...set(0)],
+    ...[0x03, 0x40, ...get(0), ...step, I32_SUB, ...set(0), ...body, ...get(0), 0x0d, 0, END],
+  ];
 }
 
 /** Loads the 64-bit word at `end + at`. */
@@ -197,6 +226,7 @@ function loadVector(at: number): number[] {
   return [...get(0), VECTOR, 0x00, 4, ...number(at)];
 }
 
-function storeVector(at: number): number[] {
-  return [VECTOR, 0x0b, 4, ...number(at)];
+/** Stores the vector that the instructions compute at `end + at`. */
+function store(at: number, ...instructions: (readonly number[])[]): number[] {
+  return get(0).concat(...instructions, [VECTOR, 0x0b, 4], number(at));
 }

@@ -1,6 +1,7 @@
 /** Compares BITCOUNT, BITPOS and BITOP on short and long strings with a simple loop over their bytes. */
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
+import { PROFILES } from '../../../src/base/profiles.js';
 import { wasmKernel, CHUNK_BYTES, jsKernel, MEMORY_BYTES } from '../../../src/commands/bits/kernel.js';
 import { Random } from '../../../src/sim/random.js';
 import { CommandRunner } from '../../support/command-runner.js';
@@ -10,6 +11,17 @@ const OPERATIONS = { and: (a, b) => a & b, or: (a, b) => a | b, xor: (a, b) => a
   string,
   (a: number, b: number) => number
 >;
+
+/** The operations of Redis 8, on the first byte and the others. */
+const SET_OPERATIONS: Record<string, (x: number, others: number[]) => number> = {
+  diff: (x, others) => x & ~others.reduce(OPERATIONS.or),
+  diff1: (x, others) => ~x & others.reduce(OPERATIONS.or),
+  andor: (x, others) => x & others.reduce(OPERATIONS.or),
+  one: (x, others) =>
+    [x, ...others]
+      .map((byte, i, all) => byte & ~all.filter((_, k) => k !== i).reduce(OPERATIONS.or))
+      .reduce(OPERATIONS.or),
+};
 
 const aString = fc
   .tuple(
@@ -66,6 +78,56 @@ test('BITOP matches a bytewise computation, even if the destination is also a so
   );
 });
 
+test.each(Object.entries(SET_OPERATIONS))('BITOP %s matches a bytewise computation', (operation, model) => {
+  const server = new CommandRunner(1, { profile: PROFILES['redis-8'] });
+  const random = new Random(1);
+  for (const most of [1, 255, 257, CHUNK_BYTES, CHUNK_BYTES + 1, 2 * CHUNK_BYTES + 77])
+    for (const count of [2, 4]) {
+      const longest = random.below(count);
+      const sources = Array.from({ length: count }, (_, i) =>
+        Buffer.alloc(i === longest ? most : random.below(most)).map(() => random.below(256)),
+      );
+      const keys = sources.map((_, i) => `k${i}`);
+      for (const [i, key] of keys.entries()) server.run('SET', key, sources[i]);
+      const others = (at: number): number[] => sources.slice(1).map((bytes) => bytes[at] ?? 0);
+      const expected = Buffer.alloc(most).map((_, at) => model(sources[0][at] ?? 0, others(at)));
+      server.run('SETRANGE', keys[longest], '0', sources[longest]); // BITOP reuses a raw string
+      server.run('BITOP', operation, keys[longest], ...keys);
+      expect(stored(server, keys[longest]).equals(expected)).toBe(true);
+    }
+});
+
+describe.each([100, 300, CHUNK_BYTES + 5])('BITOP with a result of %i bytes', (length) => {
+  const [a, b] = [7, 13].map((seed) => Buffer.alloc(length).map((_, i) => (i * seed) >> 2));
+
+  test.each([
+    ['an earlier result', 'BITOP NOT to a'],
+    ['a volatile result', 'BITOP NOT to a; EXPIRE to 100'],
+    ['a string with spare capacity', `SETRANGE to 0 x; SETRANGE to ${length - 1} x`],
+    ['a shorter string', `SETRANGE to ${length - 2} x`],
+    ['a list', 'RPUSH to x'],
+  ])('replaces %s as if the key were new', (_, script) => {
+    const [fresh, used] = [[], script.split('; ')].map((lines) => {
+      const server = new CommandRunner();
+      server.run('MSET', 'a', a, 'b', b);
+      for (const line of lines) server.run(...line.split(' '));
+      server.run('BITOP', 'XOR', 'to', 'a', 'b');
+      return ['GET to', 'TTL to', 'OBJECT ENCODING to', 'MEMORY USAGE to'].map((line) =>
+        server.run(...line.split(' ')),
+      );
+    });
+    expect(used).toEqual(fresh);
+  });
+
+  test('can take its earlier result as a source', () => {
+    const server = new CommandRunner();
+    server.run('MSET', 'a', a, 'b', b);
+    server.run('BITOP', 'XOR', 'to', 'a', 'b');
+    server.run('BITOP', 'XOR', 'to', 'a', 'to');
+    expect(stored(server, 'to').equals(b)).toBe(true);
+  });
+});
+
 test('BITOP pads short strings of different lengths with zeros', () => {
   const server = new CommandRunner();
   const strings = fc.array(fc.uint8Array({ minLength: 1, maxLength: 270, size: 'max' }), {
@@ -117,14 +179,18 @@ describe('the JavaScript bit kernel', () => {
     for (let i = 0; i < bytes.length; i++) bytes[i] = (i * seed) >> 2;
   };
 
-  test.each(['and', 'or', 'xor'] as const)('matches the WebAssembly kernel for "%s" and bit counts', (operation) => {
-    const results = [fast, plain].map((kernel) => {
-      if (kernel === null) throw new Error('the WebAssembly kernel is unavailable');
-      fill(kernel.into, 7);
-      fill(kernel.from, 13);
-      kernel[operation](1024);
-      return [Buffer.from(kernel.into.subarray(0, 1024)).toString('hex'), kernel.ones(1024)];
-    });
-    expect(results[0]).toEqual(results[1]);
-  });
+  test.each(['not', 'and', 'or', 'xor', 'andNot', 'once'] as const)(
+    'matches the WebAssembly kernel for "%s" and bit counts',
+    (operation) => {
+      const results = [fast, plain].map((kernel) => {
+        if (kernel === null) throw new Error('the WebAssembly kernel is unavailable');
+        fill(kernel.into, 7);
+        fill(kernel.from, 13);
+        fill(kernel.repeated, 29);
+        kernel[operation](1024);
+        return [kernel.into.slice(0, 1024), kernel.repeated.slice(0, 1024), kernel.ones(1024)];
+      });
+      expect(results[0]).toEqual(results[1]);
+    },
+  );
 });
