@@ -39,6 +39,11 @@ const NOTHING = 8;
 /** From this row on the node has a backlog. */
 const FOR_REPLICAS = 'SET for replicas';
 
+const SMALL_HASH = Buffer.from(
+  '101f1f0000000600826631038276310382663203827632038266330382763303ff0c00ee6456d62f810fa4',
+  'hex',
+);
+
 const small = (i) => i % 1000;
 const any = (i) => (i * 7919) % 20_011;
 
@@ -72,6 +77,7 @@ const ROWS = [
   ['ZRANGE',            0,  (i) => ['ZRANGE', `z${i % 10}`, '0', '9']],
   ['ZRANGEBYSCORE',     0,  (i) => ['ZRANGEBYSCORE', `z${i % 10}`, '5000', '5010', 'LIMIT', '0', '10']],
   ['ZSCORE',            0,  (i) => ['ZSCORE', `z${i % 10}`, `m${any(i)}`]],
+  ['RESTORE',           16, (i) => ['RESTORE', `r${small(i)}`, '0', SMALL_HASH, 'REPLACE']], // as for SET EX
   ['JSON.SET',          0,  (i) => ['JSON.SET', `j${small(i)}`, '$', `{"n":${i},"tags":["a","a long string"]}`]],
   ['JSON.GET',          0,  (i) => ['JSON.GET', `j${small(i)}`, '$.tags[1]']],
   ['JSON.NUMINCRBY',    0,  (i) => ['JSON.NUMINCRBY', `j${small(i)}`, '$.n', '1']],

@@ -14,7 +14,7 @@ const INPUT_AT = CRC_AT + 8;
 const INPUT_BYTES = 8192;
 
 /** Adds `n` bytes at `off` to `crc`. `n` is a multiple of 8. */
-export type CrcKernel = (crc: { hi: number; lo: number }, u8: Uint8Array, off: number, n: number) => void;
+export type CrcKernel = (crc: { hi: number; lo: number }, input: DataView, off: number, n: number) => void;
 
 /** `table` has the high half of each word first. Returns null if WebAssembly is not available. */
 export function createCrcKernel(table: Int32Array): CrcKernel | null {
@@ -23,11 +23,11 @@ export function createCrcKernel(table: Int32Array): CrcKernel | null {
   const bytes = new Uint8Array(program.memory.buffer);
   const view = new DataView(bytes.buffer);
   for (let i = 0; i < table.length; i++) view.setInt32((i ^ 1) * 4, table[i], true);
-  return (crc, u8, off, n) => {
+  return (crc, input, off, n) => {
     view.setInt32(CRC_AT, crc.lo, true);
     view.setInt32(CRC_AT + 4, crc.hi, true);
     for (let p = off; p < off + n; p += INPUT_BYTES) {
-      const part = u8.subarray(p, Math.min(p + INPUT_BYTES, off + n));
+      const part = new Uint8Array(input.buffer, input.byteOffset + p, Math.min(INPUT_BYTES, off + n - p));
       bytes.set(part, INPUT_AT);
       program.update(part.length);
     }

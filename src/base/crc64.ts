@@ -14,11 +14,24 @@ const POLYNOMIAL_HI = 0x95ac9329;
 const POLYNOMIAL_LO = 0xac4bc9b5;
 const TABLE_WORDS = 512;
 const STEP = 8;
-/** The kernel takes time to start and reserves address space, so only a long input uses it, and only for long parts. */
+/** The kernel takes time to start and reserves address space, so a few long parts do not start it. */
 const KERNEL_AFTER_BYTES = 256 << 10;
-const KERNEL_PART_BYTES = 1024;
+/** For a shorter part, the copy to the kernel takes more time than it saves. */
+const KERNEL_PART_BYTES = 256;
 
 let kernel: CrcKernel | null | undefined;
+let bytesBeforeKernel = 0;
+
+/** Returns the kernel for a part of `n` bytes, if it is available and pays off. */
+function kernelFor(n: number): CrcKernel | null {
+  if (n < KERNEL_PART_BYTES) return null;
+  if (kernel === undefined) {
+    bytesBeforeKernel += n;
+    if (bytesBeforeKernel <= KERNEL_AFTER_BYTES) return null;
+    kernel = createCrcKernel(TABLE);
+  }
+  return kernel;
+}
 
 /** The lookup tables. The two words at index `k * 512 + 2 * b` hold the CRC of byte `b` followed by `k` zero bytes. */
 const TABLE = makeTable();
@@ -53,19 +66,16 @@ function makeTable(): Int32Array {
 export class Crc64 {
   hi = 0;
   lo = 0;
-  private length = 0;
 
   reset(): void {
-    this.hi = this.lo = this.length = 0;
+    this.hi = this.lo = 0;
   }
 
   /** Adds `n` bytes at `off` to the checksum. `view` must cover the same memory as `u8`. */
   update(u8: Uint8Array, view: DataView, off: number, n: number): void {
-    this.length += n;
-    const isLong = n >= KERNEL_PART_BYTES && this.length > KERNEL_AFTER_BYTES;
-    if (isLong && kernel === undefined) kernel = createCrcKernel(TABLE);
-    const rest = isLong && kernel !== null ? n % STEP : n;
-    if (rest < n) kernel?.(this, u8, off, n - rest);
+    const fast = kernelFor(n);
+    const rest = fast === null ? n : n % STEP;
+    fast?.(this, view, off, n - rest);
     this.updateInHalves(u8, view, off + n - rest, rest);
   }
 

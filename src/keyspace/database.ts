@@ -237,7 +237,13 @@ export class Database {
 
   /** Like `peek`, but also returns an expired key. For callers that overwrite the key without reading it. */
   peekIncludingExpired(request: Request, i: number): number {
-    return this.engine.withExpiredKeys(() => this.peek(request, i));
+    // `withExpiredKeys` would allocate a closure for each RESTORE.
+    const { engine } = this;
+    const { isExpirySuspended } = engine;
+    engine.suspendExpiry(true);
+    const e = this.peek(request, i);
+    engine.suspendExpiry(isExpirySuspended);
+    return e;
   }
 
   lookupOf(request: Request, i: number, type: ValueType, reply: ReplyWriter): number {

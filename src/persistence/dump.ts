@@ -48,6 +48,7 @@ export class Dumps implements OutputOptions {
   sanitized = 0;
   private readonly out = new RdbOutput(this);
   private readonly values = new ValueWriter(this.out);
+  private readonly input = new RdbInput(false);
   private readonly builder: ValueBuilder;
 
   constructor(
@@ -68,12 +69,23 @@ export class Dumps implements OutputOptions {
 
   /** Serializes the value of a key. The caller owns the returned buffer. */
   payload(db: Database, e: number): Uint8Array {
+    this.write(db, e);
+    return this.out.take();
+  }
+
+  /** Like `payload`, without the copy. The bytes are valid until the next payload is created. */
+  lendPayload(db: Database, e: number): Uint8Array {
+    this.write(db, e);
+    return this.out.lend();
+  }
+
+  private write(db: Database, e: number): void {
     const { out, values } = this;
     out.crc.reset();
     out.format = formatOfValue(db, e);
     out.byte(typeNumber(db, e, out.format));
     if (!values.start(db, e)) values.step(Number.POSITIVE_INFINITY);
-    return this.addFooter();
+    this.addFooter();
   }
 
   /**
@@ -93,20 +105,20 @@ export class Dumps implements OutputOptions {
     out.crc.reset();
     out.format = RDB_FORMATS[this.engine.profile.rdbVersion];
     for (const { code } of libraries.all) writeLibrary(out, code);
-    return this.addFooter();
+    this.addFooter();
+    return out.take();
   }
 
-  private addFooter(): Uint8Array {
+  private addFooter(): void {
     const { out } = this;
     out.byte(out.format.version & 255);
     out.byte(out.format.version >> 8);
     out.checksum();
-    return out.take();
   }
 
   /** Parses the function libraries in a payload that has passed `verify`. Returns the libraries or an error message. */
   librariesOf(payload: Slice): Libraries | string {
-    return readPayload(bodyOf(payload));
+    return readPayload(openBody(new RdbInput(false), payload));
   }
 
   /**
@@ -119,9 +131,9 @@ export class Dumps implements OutputOptions {
     const footer = off + len - FOOTER_BYTES;
     if (this.headerOf(payload) === null) return false;
     const mayBeZero = fromPrimary || this.engine.profile.zeroPayloadChecksum;
-    if (this.skipsChecksum || (mayBeZero && view.getBigUint64(footer + VERSION_BYTES) === 0n)) return true;
     const { crc } = this.out;
-    crc.reset();
+    crc.reset(); // to zero
+    if (this.skipsChecksum || (mayBeZero && crc.isAt(view, footer + VERSION_BYTES))) return true;
     crc.update(u8, view, off, len - CHECKSUM_BYTES);
     return crc.isAt(view, footer + VERSION_BYTES);
   }
@@ -142,9 +154,13 @@ export class Dumps implements OutputOptions {
    * if the value is corrupt. The entry is not in a database yet, so the caller must `insert` or `release` it.
    */
   build(payload: Slice, key: Slice, at: number): number {
+    const entry = this.buildFrom(openBody(this.input, payload), this.headerOf(payload) ?? NO_HEADER, key, at);
+    this.input.close();
+    return entry;
+  }
+
+  private buildFrom(input: RdbInput, header: RdbHeader, key: Slice, at: number): number {
     const { builder } = this;
-    const input = bodyOf(payload);
-    const header = this.headerOf(payload) ?? NO_HEADER;
     const type = typeIn(header, input.byte());
     this.isUnsupported = UNSUPPORTED_TYPES.has(type) && !isTypeTooNew(header, type) && header.version > 10;
     if (isTypeTooNew(header, type)) {
@@ -173,8 +189,6 @@ export class Dumps implements OutputOptions {
   }
 }
 
-function bodyOf({ u8, off, len }: Slice): RdbInput {
-  const input = new RdbInput(false);
-  input.accept(u8.subarray(off, off + len - FOOTER_BYTES));
-  return input;
+function openBody(input: RdbInput, { u8, view, off, len }: Slice): RdbInput {
+  return input.open(u8, view, off, len - FOOTER_BYTES);
 }

@@ -4,14 +4,14 @@
  * `checkListpack` has already validated the encoding of the entries. Fields are compared by value, not by their bytes,
  * because the number 5 can be encoded in several ways.
  *
- * HOT path: runs for every small hash and sorted set that is loaded, and takes about 40 ns per field.
+ * HOT path: runs for every small hash, set and sorted set that is loaded, and takes about 40 ns per field.
  */
 import { compareBytes } from '../base/bytes.js';
 import { parseDouble } from '../base/numbers.js';
 import { Slice } from '../base/slice.js';
 import type { KeyHasher } from '../keyspace/hash.js';
 import { INTSET_HEADER } from '../keyspace/types/structures/intset.js';
-import { entryNumber, readEntry, skipEntry } from '../keyspace/types/structures/listpack.js';
+import { entryNumber, ListpackValue, readEntry, skipEntry } from '../keyspace/types/structures/listpack.js';
 
 const INITIAL_TABLE_SIZE = 1024;
 /** If the hash table has grown beyond this size, it is reallocated before the next listpack is validated. */
@@ -21,6 +21,7 @@ export class ListpackValidator {
   /** The number of listpacks, ziplists and intsets validated. */
   validated = 0;
   private readonly field = new Slice();
+  private readonly encoded = new ListpackValue();
   private readonly other = new Slice();
   /**
    * An open-addressing hash table. Each element is a field's offset plus 1, or 0 if unused. The hashes of the fields
@@ -43,6 +44,23 @@ export class ListpackValidator {
       const hash = hasher.hash(field.u8, field.view, field.off, field.len);
       if (!this.insert(u8, view, p, hash, mask)) return false;
       p = skipEntry(u8, view, next);
+    }
+    return true;
+  }
+
+  /**
+   * Returns true if the `count` entries are what adding them to a set one by one would store: they are unique, have
+   * their usual encoding, and none is longer than `maxLength`.
+   */
+  isCanonicalSet({ u8, view, off }: Slice, count: number, maxLength: number): boolean {
+    const { encoded, field, hasher } = this;
+    const mask = this.clear(count * 2);
+    for (let n = count, p = off; n > 0; n--) {
+      const next = readEntry(u8, view, p, field);
+      encoded.measure(field);
+      if (field.len > maxLength || !encoded.isCanonicalAt(u8, view, p)) return false;
+      if (!this.insert(u8, view, p, hasher.hash(field.u8, field.view, field.off, field.len), mask)) return false;
+      p = next;
     }
     return true;
   }

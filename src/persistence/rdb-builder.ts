@@ -220,18 +220,24 @@ export class ValueBuilder {
     return OK;
   }
 
-  /** Reads a listpack-encoded set (Redis 7.2) by adding its members one by one. */
+  /** Reads a listpack-encoded set (Redis 7.2). */
   private readSetListpack(): number {
-    const { value, field } = this;
-    const { limits, sets } = this.engine.values;
+    const { value, field, listpack } = this;
+    const { limits, listpacks, sets } = this.engine.values;
     const count = checkListpack(value.u8, value.view, value.off, value.len);
     if (count < 0) return this.bad('Set listpack integrity check failed.');
     if (count === 0) return EMPTY;
-    const e = this.allocate(limits.listpackSetsAndLists && sets.fitsListpack(count, 0) ? SET_LISTPACK : SET_INTSET, 0);
-    let p = value.off + LISTPACK_HEADER;
-    for (let n = count; n > 0; n--) {
+    const isListpack = limits.listpackSetsAndLists && sets.fitsListpack(count, 0);
+    const e = this.allocate(isListpack ? SET_LISTPACK : SET_INTSET, 0);
+    listpack.set(value.u8, value.view, value.off + LISTPACK_HEADER, value.len - LISTPACK_FRAME);
+    // Adding the members one by one searches the listpack for each, which takes quadratic time.
+    if (isListpack && this.validator.isCanonicalSet(listpack, count, limits.setMaxListpackValue)) {
+      listpacks.adopt(this.entries.record(e), listpack.u8, listpack.view, listpack.off, count);
+      return OK;
+    }
+    for (let n = count, p = listpack.off; n > 0; n--) {
       p = readEntry(value.u8, value.view, p, field);
-      if (!sets.add(e, field)) return this.bad('Set listpack integrity check failed.');
+      if (!this.addSetMember(field, n)) return this.bad('Set listpack integrity check failed.');
     }
     return OK;
   }
@@ -374,18 +380,29 @@ export class ValueBuilder {
 
   private readElement(input: RdbInput): number {
     const { type, value, entry } = this;
-    const { lists, sets } = this.engine.values;
+    const { lists } = this.engine.values;
     if (type === TYPE.LIST_QUICKLIST_2) return this.readNode(input);
     if (isFieldTtlTable(type)) return this.fieldTtls.readField(input, type, entry);
     const read = input.text(value);
     if (read !== OK) return read;
-    if (type === TYPE.SET) return sets.add(entry, value) ? OK : this.bad('Duplicate set members detected');
+    if (type === TYPE.SET)
+      return this.addSetMember(value, this.remaining) ? OK : this.bad('Duplicate set members detected');
     if (type === TYPE.HASH) return this.readField(input);
     if (type === TYPE.ZSET || type === TYPE.ZSET_2) return this.readMember(input);
     if (type === TYPE.LIST_QUICKLIST) return this.readZiplistNode();
     if (type !== TYPE.LIST) throw new Error(`no element reader is defined for RDB type ${type}`);
     lists.push(entry, RIGHT, value);
     return OK;
+  }
+
+  /** `remaining` includes this member. Returns false if the set already has it. */
+  private addSetMember(member: Slice, remaining: number): boolean {
+    const { entry } = this;
+    const { sets } = this.engine.values;
+    const leavesIntset = this.entries.kind(entry) === SET_INTSET && !sets.isInteger(member);
+    // A set that will outgrow a listpack skips that encoding, in which each new member needs a linear search.
+    if (leavesIntset && !sets.fitsListpack(sets.count(entry) + remaining, 0)) sets.convertToTable(entry);
+    return sets.add(entry, member);
   }
 
   /** Reads the value of a hash field whose name has already been read. */

@@ -96,6 +96,20 @@ export class RdbInput {
     this.checked = ahead;
   }
 
+  /** Reads from `n` bytes at `off`, which are the whole input. Unlike `accept`, this allocates nothing. */
+  open(u8: Uint8Array, view: DataView, off: number, n: number): this {
+    this.u8 = u8;
+    this.view = view;
+    this.p = this.checked = off;
+    this.end = off + n;
+    return this;
+  }
+
+  /** Drops the input, so that its buffer can be collected. */
+  close(): void {
+    this.open(NO_BYTES, NO_VIEW, 0, 0);
+  }
+
   private setWindow(u8: Uint8Array, p: number, end: number): void {
     if (this.u8 !== u8) {
       this.u8 = u8;

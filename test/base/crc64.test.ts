@@ -38,8 +38,17 @@ test('a CRC computed in several chunks matches the bitwise reference implementat
 
 test('the WebAssembly kernel for long inputs gives the same CRC as short updates', () => {
   const bytes = Buffer.alloc(4_300_003, Uint8Array.from(fc.sample(fc.noBias(fc.nat(255)), 1009)));
-  const shortCuts = Array.from({ length: 4300 }, (_, i) => i * 1000);
+  const shortCuts = Array.from({ length: 21_500 }, (_, i) => i * 200);
   expect(crcOf(bytes, 5, 4_200_002, 4_200_009, 4_208_201)).toBe(crcOf(bytes, ...shortCuts));
+});
+
+test('medium inputs at odd offsets match the reference implementation once the kernel has started', () => {
+  crcOf(Buffer.alloc(1 << 20));
+  const bytes = Buffer.alloc(9000).map((_, i) => (i * i) % 251);
+  for (const length of [255, 256, 257, 263, 1035, 8191, 8192, 8201]) {
+    const part = bytes.subarray(3, 3 + length);
+    expect([crcOf(part), crcOf(part, 1)]).toEqual([referenceCrc(part), referenceCrc(part)]);
+  }
 });
 
 test('Crc64.write() stores the CRC in little-endian order, and isAt() verifies the stored CRC', () => {

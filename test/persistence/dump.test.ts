@@ -6,11 +6,13 @@ import fc from 'fast-check';
 import { describe, expect, test, vi } from 'vitest';
 import { viewOf } from '../../src/base/bytes.js';
 import { Crc64 } from '../../src/base/crc64.js';
+import { PROFILES } from '../../src/base/profiles.js';
 import { Slice } from '../../src/base/slice.js';
 import { NO_EXPIRY, NONE } from '../../src/keyspace/entry.js';
 import { CHECKSUM_BYTES } from '../../src/persistence/rdb-layout.js';
 import { describeValue } from './content.js';
 import { payloads, sealed, smallServer } from './fuzz/payloads.js';
+import { CommandRunner } from '../support/command-runner.js';
 import { tries } from '../support/tries.js';
 
 const text = fc.oneof(
@@ -237,4 +239,51 @@ test('a string of 2 MB is compressed only if it shrinks to 32 KiB', () => {
     expect(restore(payload)).toBe(true);
     expect(describeKey('r') === describeKey('k')).toBe(true);
   }
+});
+
+describe('RESTORE of a listpack set', () => {
+  const newer = new CommandRunner(1, { profile: PROFILES['redis-8'] });
+  const asText = (member: string): number[] => [0x80 + member.length, ...Buffer.from(member), member.length + 1];
+  const FIVE = [5, 1];
+
+  function restoreSet(...entries: number[][]): string {
+    const size = entries.flat().length + 7;
+    const payload = Buffer.from([20, size, size, 0, 0, 0, entries.length, 0, ...entries.flat(), 255, 12, 0]);
+    return newer.run('RESTORE', 'r', '0', Buffer.concat([payload, Buffer.alloc(CHECKSUM_BYTES)]), 'REPLACE');
+  }
+
+  test.each([
+    ['usual entries', [asText('a'), FIVE, asText('')], ['a', '5', '']],
+    ['an integer stored as text', [asText('a'), asText('5')], ['a', '5']],
+    ['an integer in a wide encoding', [asText('a'), [0xc0, 5, 2]], ['a', '5']],
+  ])('stores %s as SADD does', (_, entries, members) => {
+    newer.run('DEL', 'k');
+    newer.run('SADD', 'k', ...members);
+    expect(restoreSet(...entries)).toBe('+OK\r\n');
+    expect(newer.run('DUMP', 'r')).toBe(newer.run('DUMP', 'k'));
+    expect(newer.run('MEMORY', 'USAGE', 'r')).toBe(newer.run('MEMORY', 'USAGE', 'k'));
+  });
+
+  test('rejects a repeated member, also in another encoding', () => {
+    expect(restoreSet(FIVE, asText('a'), FIVE)).toContain('Bad data format');
+    expect(restoreSet(FIVE, asText('5'))).toContain('Bad data format');
+  });
+
+  test('creates a hash table if a member exceeds set-max-listpack-value', () => {
+    newer.engine.values.limits.setMaxListpackValue = 3;
+    const encodings = ['abc', 'abcd'].map((member) => {
+      restoreSet(FIVE, asText(member));
+      return newer.run('OBJECT', 'ENCODING', 'r');
+    });
+    expect(encodings).toEqual([expect.stringContaining('listpack'), expect.stringContaining('hashtable')]);
+  });
+});
+
+test.each([64, 65])('RESTORE of a set of %i members takes as much memory as SADD', (count) => {
+  const older = new CommandRunner();
+  older.run('SADD', 'k', ...Array.from({ length: count }, (_, i) => (i < 3 ? `${i}` : `m${i}`)));
+  const reply = older.runBytes(['DUMP', 'k']);
+  older.run('RESTORE', 'r', '0', reply.subarray(reply.indexOf('\n') + 1, -2));
+  expect(older.run('SINTERCARD', '2', 'k', 'r')).toBe(`:${count}\r\n`);
+  expect(older.run('MEMORY', 'USAGE', 'r')).toBe(older.run('MEMORY', 'USAGE', 'k'));
 });

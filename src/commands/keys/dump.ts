@@ -25,10 +25,13 @@ interface RestoreOptions {
   frequency: number;
 }
 
+/** The result of the last `readOptions`. Every key of a slot move is a RESTORE, so the object is reused. */
+const parsed: RestoreOptions = { replaces: false, isAbsolute: false, idleSeconds: UNSET, frequency: UNSET };
+
 export const dump: Handler = (request, reply, db, session) => {
   const e = db.lookup(request, 1);
   if (e === NONE) return reply.nil();
-  reply.bulkBytes(session.node.dumps.payload(db, e));
+  reply.bulkBytes(session.node.dumps.lendPayload(db, e));
 };
 
 export const restore: Handler = (request, reply, db, session) => {
@@ -98,7 +101,9 @@ function propagateAbsolute(request: Request, db: Database, at: number): void {
 }
 
 function readOptions(request: Request, reply: ReplyWriter): RestoreOptions | null {
-  const options: RestoreOptions = { replaces: false, isAbsolute: false, idleSeconds: UNSET, frequency: UNSET };
+  const options = parsed;
+  options.replaces = options.isAbsolute = false;
+  options.idleSeconds = options.frequency = UNSET;
   for (let i = 4; i < request.argc; i++) {
     const hasMore = i + 1 < request.argc;
     if (request.is(i, 'replace')) options.replaces = true;

@@ -5,7 +5,8 @@ import type { StreamProducers } from '../../keyspace/types/stream-producers.js';
 import { BAD, OK, type RdbInput, RdbString } from '../rdb-input.js';
 
 export class ProducersReader {
-  isDone = false;
+  isDone = true;
+  private e = 0;
   /** The number of producers that are left, or null before the header has been read. */
   private producersLeft: number | null = null;
   private recordsLeft = 0;
@@ -13,10 +14,16 @@ export class ProducersReader {
   private readonly text = new RdbString();
   private readonly id = new StreamId();
 
-  constructor(
-    private readonly producers: StreamProducers,
-    private readonly e: number,
-  ) {}
+  constructor(private readonly producers: StreamProducers) {}
+
+  /** Prepares for the stream `e`. If its type has no IDMP state, the stream gets the configured limits. */
+  start(e: number, hasState: boolean): void {
+    this.e = e;
+    this.isDone = !hasState;
+    this.producersLeft = null;
+    this.recordsLeft = 0;
+    if (!hasState) this.producers.adoptLimits(e);
+  }
 
   /** Reads one part. Returns OK, MORE or BAD. After MORE the caller rewinds the input. */
   readPart(input: RdbInput): number {

@@ -58,7 +58,7 @@ export class StreamBuilder {
   private consumers = 0;
   private owned = 0;
   private released = 0;
-  private producers: ProducersReader | null = null;
+  private readonly producers: ProducersReader;
   /** The number of the group's pending entries that have not been assigned to a consumer yet. */
   private orphans = 0;
   private length = 0;
@@ -77,7 +77,9 @@ export class StreamBuilder {
   constructor(
     private readonly streams: StreamType,
     private readonly validator: ListpackValidator,
-  ) {}
+  ) {
+    this.producers = new ProducersReader(streams.producers);
+  }
 
   /** Starts filling the empty stream `e`, which will have `nodes` nodes. */
   start(e: number, type: number, nodes: number): void {
@@ -86,8 +88,7 @@ export class StreamBuilder {
     this.nodes = nodes;
     this.hasMetadata = false;
     this.released = 0;
-    this.producers = type >= TYPE.STREAM_LISTPACKS_4 ? new ProducersReader(this.streams.producers, e) : null;
-    if (this.producers === null) this.streams.producers.adoptLimits(e);
+    this.producers.start(e, type >= TYPE.STREAM_LISTPACKS_4);
     this.groups = this.pending = this.consumers = this.owned = this.orphans = this.length = 0;
     this.firstId.min();
     this.lastId.min();
@@ -116,7 +117,7 @@ export class StreamBuilder {
     if (this.released !== 0) return this.readReleased(input);
     if (this.orphans > 0) return this.bad('A pending entry belongs to no consumer');
     if (this.groups > 0) return this.readGroup(input);
-    if (this.producers === null || this.producers.isDone) return OK;
+    if (this.producers.isDone) return OK;
     const r = this.producers.readPart(input);
     return r === OK ? CONTINUE : r === BAD ? this.bad('Stream IDMP integrity check failed.') : r;
   }

@@ -81,11 +81,17 @@ export function newestReleases(): string {
   return [REDIS, VALKEY].map(({ name, releases }) => `${name} ${releases.at(-1)?.[1]}`).join(' and ');
 }
 
+/** The headers of the known versions, so that RESTORE allocates none. */
+const PAYLOAD_HEADERS: ReadonlyMap<number, RdbHeader> = new Map([
+  ...Array.from({ length: REDIS.newest + 1 }, (_, version) => [version, { flavor: REDIS, version }] as const),
+  ...VALKEY.releases.map(([version]) => [version, { flavor: VALKEY, version }] as const),
+]);
+
 /** Returns the header that the version in a DUMP payload stands for, or null if the version is unknown. */
 export function headerOfPayload(version: number, triesNewer: boolean): RdbHeader | null {
-  if (triesNewer) return { flavor: version < VALKEY.releases[0][0] ? REDIS : VALKEY, version };
-  if (version <= REDIS.newest) return { flavor: REDIS, version };
-  return VALKEY.releases.some(([known]) => known === version) ? { flavor: VALKEY, version } : null;
+  const known = PAYLOAD_HEADERS.get(version);
+  if (known !== undefined) return known;
+  return triesNewer ? { flavor: version < VALKEY.releases[0][0] ? REDIS : VALKEY, version } : null;
 }
 
 // ── types and opcodes of newer versions ───────────────────────────────────────

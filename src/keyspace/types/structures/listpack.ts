@@ -199,6 +199,11 @@ export class ListpackValue {
     return (this.bytes = this.content + backlenBytes(this.content));
   }
 
+  /** True if the entry at `p`, which holds the measured value, has the encoding that `write` would give it. */
+  isCanonicalAt(u8: Uint8Array, view: DataView, p: number): boolean {
+    return this.isInteger !== isText(u8, p) && this.content === contentBytes(u8, view, p);
+  }
+
   /** Like `measure`, for a 64-bit integer given as two halves. `hi` carries the sign. */
   measureInteger(hi: number, lo: number): number {
     this.isInteger = true;

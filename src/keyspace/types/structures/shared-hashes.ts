@@ -22,15 +22,7 @@ import { NONE, SEG_MASK, SEG_SHIFT } from '../../entry.js';
 import type { Mover } from '../../memory/mover.js';
 import type { ElementSink } from '../common.js';
 import { appendEntry, emitEntry, type Listpacks, PAIRS } from './listpack-block.js';
-import {
-  backlenBytes,
-  contentBytes,
-  equalsShortText,
-  isShortText,
-  isText,
-  ListpackValue,
-  readEntry,
-} from './listpack.js';
+import { backlenBytes, contentBytes, equalsShortText, isShortText, ListpackValue, readEntry } from './listpack.js';
 import type { NameLists } from './name-lists.js';
 
 const SAVED = 4;
@@ -173,7 +165,7 @@ export class SharedHashes {
     const { encoded, slice } = this;
     readEntry(u8, view, p, slice);
     encoded.measure(slice);
-    return encoded.isInteger !== isText(u8, p) && encoded.content === contentBytes(u8, view, p);
+    return encoded.isCanonicalAt(u8, view, p);
   }
 
   private store(r: number, { names, values }: Columns, count: number): boolean {

@@ -173,7 +173,7 @@ export class SlotExporter {
     out.bulkText('RESTORE');
     db.writeKey(e, out);
     out.bulkText(expiresAt === Number.POSITIVE_INFINITY ? '0' : BigInt(expiresAt).toString());
-    out.bulkBytes(this.dumps.payload(db, e));
+    out.bulkBytes(this.dumps.lendPayload(db, e));
     out.bulkText('REPLACE');
     out.bulkText('ABSTTL');
   }
