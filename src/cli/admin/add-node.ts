@@ -18,7 +18,7 @@ import { LOCALHOST } from '../../tools/up/ports.js';
 import { firstFew, UserError } from '../../tools/user-error.js';
 import { currentShell, formatCommand } from '../cluster/shell-command.js';
 import { NO_COLOR_OPTION } from '../common-options.js';
-import { isAddress, namedServer, parseServer, SERVER_OPTIONS } from '../endpoints.js';
+import { namedServer, parseServer, SERVER_OPTIONS } from '../endpoints.js';
 import { endpointOf, execServers, refuseDevelopment, withKnownSettings } from '../servers.js';
 import { flagOption, type ParsedOptions, type Subcommand, stringOption, UsageError } from '../subcommand.js';
 import type { Terminal } from '../terminal.js';
@@ -48,6 +48,9 @@ export const addNodeCommand: Subcommand<typeof OPTIONS> = {
   run: runAddNode,
 };
 
+/** The name of a local node. Any other argument is an address. */
+const NODE_NAME = /^node-\d+$/;
+
 interface Added {
   readonly label: string;
   /** The name of its primary. */
@@ -57,7 +60,7 @@ interface Added {
 async function runAddNode(options: AddNodeOptions, terminal: Terminal, root: string): Promise<number> {
   const [address] = options.args;
   const named = namedServer(options.cluster, options);
-  if (address !== undefined && isAddress(address) && named === null && execServers(options).length === 0)
+  if (address !== undefined && !NODE_NAME.test(address) && named === null && execServers(options).length === 0)
     throw new UsageError('use --cluster to name the cluster that the server at this address should join');
   refuseDevelopment(named, options, root);
   const target = await targetOf(named, options, root);
@@ -95,6 +98,8 @@ async function addLocal(
   const [name] = options.args;
   const started = description.members.find((one) => one.name === name && one.isAdded && !description.standalone);
   if (name !== undefined && started === undefined) {
+    if (NODE_NAME.test(name))
+      throw new UsageError(`${name} has no addition to complete. Omit the name to start another node`);
     throw new UserError(
       `The cluster in ${dir.displayPath} starts its own nodes. Omit the address. ` +
         'To add other servers, start a cluster with "up --dir" in another directory, and give that --dir only to ' +

@@ -88,6 +88,7 @@ test.skipIf(isWindows)(
     expect(await callOnce(cli.status().nodes[2]!.port, 'FCALL', 'one', 0)).toBe(1);
     // The name of a node completes its addition, and starts no other.
     expect(await succeed('add-node', 'node-3', '--replica')).toMatch(/^Added node-3 .* as a replica of node-1/);
+    expect(['node-1', 'redis'].map((name) => cli.run('add-node', name).code)).toEqual([2, 2]);
     await succeed('remove-node', 'node-2');
     expect(cli.status()).toMatchObject({
       state: 'ok',
