@@ -64,16 +64,21 @@ export function copyBytes(
     dst.set(new Uint8Array(sv.buffer, sv.byteOffset + s, n), d); // `subarray` of a Buffer takes 40 ns longer
     return;
   }
-  const stop = s + (n & ~3);
+  if (n < 4) {
+    for (let k = 0; k < n; k++) dst[d + k] = src[s + k];
+    return;
+  }
+  // The last word overlaps the previous one unless the length is a multiple of four.
+  const last = s + n - 4;
+  dv.setInt32(d + n - 4, sv.getInt32(last, true), true);
   // V8 repeats its checks of both views in every iteration, so each iteration copies four words.
-  for (; s + 16 <= stop; s += 16, d += 16) {
+  for (; s + 12 < last; s += 16, d += 16) {
     dv.setInt32(d, sv.getInt32(s, true), true);
     dv.setInt32(d + 4, sv.getInt32(s + 4, true), true);
     dv.setInt32(d + 8, sv.getInt32(s + 8, true), true);
     dv.setInt32(d + 12, sv.getInt32(s + 12, true), true);
   }
-  for (; s < stop; s += 4, d += 4) dv.setInt32(d, sv.getInt32(s, true), true);
-  for (let k = n & 3; k > 0; k--) dst[d++] = src[s++];
+  for (; s < last; s += 4, d += 4) dv.setInt32(d, sv.getInt32(s, true), true);
 }
 
 /** Returns a copy of `n` bytes. For short ranges this is five times faster than `Buffer.from`. */
