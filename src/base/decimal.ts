@@ -4,7 +4,7 @@
  * HOT path (benchmark: official). The methods that write return the offset after the text, and check no bounds.
  */
 import { writeDigits } from './bytes.js';
-import { type DoubleDouble, productError } from './double-double.js';
+import { type DoubleDouble, POWERS_OF_TEN, productError } from './double-double.js';
 
 const PLUS = 43;
 const MINUS = 45;
@@ -50,6 +50,19 @@ export class Decimal {
       count += GROUP_DIGITS;
     }
     this.setTrimmed(count, scale);
+  }
+
+  /** Takes the digits of a positive safe integer, without trailing zeros. */
+  setInteger(n: number, scale: number): void {
+    // Most digits of a scaled number are zeros, and a division is cheaper than writing them.
+    for (let zeros = 8; zeros > 0; zeros >>= 1) {
+      const quotient = n / POWERS_OF_TEN[zeros];
+      if (quotient !== Math.floor(quotient)) continue;
+      n = quotient;
+      scale += zeros;
+    }
+    this.count = writeDigits(this.digits, 0, n);
+    this.scale = scale;
   }
 
   /** Takes the first `count` digits, without trailing zeros. */

@@ -7,7 +7,7 @@
  *
  * HOT path (benchmark: official). Only the `format…` functions create a string, and %.17g outside 1e-6 to 1e17.
  */
-import { writeDigits } from './bytes.js';
+import { decimalLength, writeDigits } from './bytes.js';
 import { Decimal } from './decimal.js';
 import { DoubleDouble, MAX_EXACT_POWER, POWERS_OF_TEN, productError } from './double-double.js';
 import { grisu2 } from './grisu.js';
@@ -22,6 +22,8 @@ const MINUS = 45;
 const PRECISION = 17;
 /** `double2ll` treats whole numbers up to this magnitude as integers. */
 const MAX_INTEGER = 2 ** 62;
+const FEW_DIGITS = 15;
+const BOUND_MARGIN = 1 + 1 / 32;
 
 const decimal = new Decimal();
 const scaled = new DoubleDouble();
@@ -79,10 +81,28 @@ export function writeLong(dst: Uint8Array, p: number, x: number, rest = 0): numb
 
 function writeGrisu(dst: Uint8Array, p: number, x: number): number {
   if (x < 0) dst[p++] = MINUS;
-  grisu2(x, decimal);
+  if (!setFewDigits(Math.abs(x))) grisu2(x, decimal);
   const { scale, exponent } = decimal;
   const isPlain = scale >= 0 ? scale < 8 : scale > -7 || Math.abs(exponent) < 4;
   return isPlain ? decimal.writePlain(dst, p) : decimal.writeScientific(dst, p, 1);
+}
+
+/**
+ * Finds the digits of a number such as 19.99 in a third of Grisu2's time. Returns false if Grisu2 must decide.
+ *
+ * At most one decimal of up to 15 digits reads back as a given double. Grisu2 finds that decimal too, unless it lies
+ * within 1% of the bound at which it would read back as another double.
+ */
+function setFewDigits(size: number): boolean {
+  if (size >= 1e14) return false;
+  const places = FEW_DIGITS - decimalLength(Math.floor(size));
+  const power = POWERS_OF_TEN[places];
+  const product = size * power;
+  const digits = Math.round(product);
+  const error = (digits - product - productError(size, power)) / power;
+  if (size + error * BOUND_MARGIN !== size) return false;
+  decimal.setInteger(digits, 0 - places);
+  return true;
 }
 
 /** `writeHuman` takes numbers below this magnitude, whose text fits in `MAX_DOUBLE_BYTES`. */

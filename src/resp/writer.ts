@@ -348,6 +348,12 @@ export class ReplyWriter {
     this.spilledBytes += header.length;
   }
 
+  /** Returns a copy of the bytes written since `mark`, or null if some of them were spilled or discarded. */
+  copyFrom(mark: number): Buffer | null {
+    if (this.isOverLimit || mark < this.spilledBytes) return null;
+    return copyOf(this.buf, this.from + mark - this.spilledBytes, this.mark() - mark);
+  }
+
   /** Removes the bytes written since `mark` and returns a copy of them. */
   takeFrom(mark: number): Buffer {
     const written = Buffer.concat([...this.spilled, this.buf.subarray(this.from, this.pos)]).subarray(mark);
@@ -441,11 +447,15 @@ export class ReplyWriter {
   /** Writes a double as a bulk string, also in RESP3. */
   bulkDouble(x: number, format: DoubleFormat): void {
     this.reserve(MAX_HEADER_BYTES + MAX_DOUBLE_BYTES);
-    const { buf } = this;
+    const { buf, view } = this;
     // The text goes behind a header with two digits, and moves if its length has only one.
     const at = this.pos + 5;
     const n = format(buf, at, x) - at;
-    if (n < 10) for (let p = at; p < at + n; p++) buf[p - 1] = buf[p];
+    if (n < 10) {
+      view.setInt32(at - 1, view.getInt32(at, true), true);
+      view.setInt32(at + 3, view.getInt32(at + 4, true), true);
+      buf[at + 7] = buf[at + 8];
+    }
     this.bulkHeader(n);
     this.pos += n;
     this.crlf();

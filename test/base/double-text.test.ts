@@ -44,6 +44,7 @@ const DOUBLES = {
   subnormals: () => fromBits(long() >> BigInt(11 + below(53))),
   'everyday magnitudes': () => Number(`${digits(18)}e${below(30) - 27}`),
   'few digits': () => Number(`${digits(1 + below(9))}e${below(30) - 15}`),
+  'up to 16 digits': () => Number(`${digits(10 + below(7))}e${below(20) - 19}`),
   'few binary places, which give ties': () => Number(long() >> BigInt(11 + below(50))) / 2 ** below(28),
   'powers of two': () => near(2 ** (below(2) === 0 ? below(2099) - 1074 : below(140) - 70)),
   'powers of ten': () => near(Number(`1e${below(2) === 0 ? below(634) - 324 : below(50) - 25}`)),

@@ -92,7 +92,7 @@ function writeResult(request: Request, reply: ReplyWriter, db: Database, session
   const { sortedSets } = db.engine.values;
   const { cursor } = sortedSets;
   const { member } = cursor;
-  sortedSets.seek(e, query.start, cursor);
+  sortedSets.seek(e, query.start, cursor, withScores);
   for (let left = n; ; ) {
     if (isNested) reply.arrayHeader(2);
     reply.bulk(member.u8, member.view, member.off, member.len);

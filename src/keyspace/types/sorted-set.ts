@@ -12,7 +12,6 @@
  * sorted set's own memory. Scores are never NaN.
  */
 import { compareBytes } from '../../base/bytes.js';
-import { parseDouble } from '../../base/numbers.js';
 import { isLong, writeLong, writeScore, writeShortest } from '../../base/double-text.js';
 import { Slice } from '../../base/slice.js';
 import type { Arena } from '../arena.js';
@@ -40,6 +39,8 @@ const NO_OFFSETS = new Int32Array(0);
 export class ScoreCursor {
   readonly member = new Slice();
   score = 0;
+  /** False if the caller needs only members. `score` is then left alone, because a listpack stores scores as text. */
+  readsScores = true;
   /** The address of the sorted set's fixed-size record (see record.ts). */
   r = 0;
   isTree = false;
@@ -91,7 +92,7 @@ export class SortedSetType {
   scoreIn(kind: Kind, r: number, member: Slice): number {
     if (kind === ZSET_LISTPACK) {
       const p = this.listpacks.find(r, member, PAIRS);
-      return p < 0 ? Number.NaN : this.scoreAt(r, this.listpacks.skip(r, p));
+      return p < 0 ? Number.NaN : this.listpacks.double(r, this.listpacks.skip(r, p));
     }
     const m = this.members.find(r, member);
     return m === 0 ? Number.NaN : this.tree.score(m);
@@ -99,15 +100,6 @@ export class SortedSetType {
 
   hasIn(kind: Kind, r: number, member: Slice): boolean {
     return kind === ZSET_LISTPACK ? this.listpacks.find(r, member, PAIRS) >= 0 : this.members.find(r, member) !== 0;
-  }
-
-  /** The score stored at offset `p` of a listpack. */
-  private scoreAt(r: number, p: number): number {
-    const n = this.listpacks.number(r, p);
-    if (!Number.isNaN(n)) return n;
-    const { text } = this;
-    this.listpacks.read(r, p, text);
-    return parseDouble(text.u8, text.off, text.len);
   }
 
   // ---- writing -------------------------------------------------------------
@@ -157,7 +149,7 @@ export class SortedSetType {
   private updateInListpack(r: number, p: number, member: Slice, score: number): number {
     const { listpacks } = this;
     const q = listpacks.skip(r, p);
-    const old = this.scoreAt(r, q);
+    const old = this.listpacks.double(r, q);
     if (old === score) return SAME;
     const next = listpacks.skip(r, q);
     // Most updates are small increments, which need no search.
@@ -190,7 +182,7 @@ export class SortedSetType {
   /** Returns true if the member at offset `p` of a listpack sorts after `member` with `score`. */
   private sortsAfter(r: number, p: number, member: Slice, score: number): boolean {
     const { listpacks, text } = this;
-    const x = this.scoreAt(r, listpacks.skip(r, p));
+    const x = this.listpacks.double(r, listpacks.skip(r, p));
     if (x !== score) return x > score;
     listpacks.read(r, p, text);
     return compareBytes(text.u8, text.off, text.len, member.u8, member.off, member.len) > 0;
@@ -246,7 +238,7 @@ export class SortedSetType {
     }
     const p = side === LEFT ? 0 : this.listpacks.seek(r, this.listpacks.count(r) - 2);
     const q = this.listpacks.read(r, p, iterator.member);
-    sink.scored(iterator.member, this.scoreAt(r, q));
+    sink.scored(iterator.member, this.listpacks.double(r, q));
     this.listpacks.remove(r, p, 2);
   }
 
@@ -267,7 +259,7 @@ export class SortedSetType {
     const tree = newRecord(arena, ZSET_TREE);
     for (let p = 0; p < listpacks.end(r); p = listpacks.skip(r, p)) {
       p = listpacks.read(r, p, member);
-      this.putTree(tree, member, this.scoreAt(r, p));
+      this.putTree(tree, member, this.listpacks.double(r, p));
     }
     listpacks.clear(r);
     attachRecord(arena, e, ZSET_TREE, tree);
@@ -296,16 +288,22 @@ export class SortedSetType {
   countScores(e: number, x: number, bound: Bound): number {
     const r = recordOf(this.arena, e);
     if (kindOf(this.arena, e) === ZSET_TREE) return this.tree.countScores(r, x, bound);
-    const { listpacks } = this;
-    const end = listpacks.end(r);
-    let rank = 0;
-    for (let p = 0; p < end; rank++) {
-      const q = listpacks.skip(r, p);
-      const score = this.scoreAt(r, q);
-      if (score > x || (score === x && bound === LOWER_BOUND)) break;
-      p = listpacks.skip(r, q);
+    let high = this.listpacks.count(r) >> 1;
+    // Many ranges start before the first member or end after the last, so those two are probed first.
+    if (high === 0 || !this.isCounted(r, 0, x, bound)) return 0;
+    if (x === Number.POSITIVE_INFINITY && bound === UPPER_BOUND) return high;
+    const offsets = this.offsetsUpTo(r, high - 1, this.iterator);
+    let low = 1;
+    for (let mid = high - 1; low < high; mid = (low + high) >>> 1) {
+      if (this.isCounted(r, offsets[mid], x, bound)) low = mid + 1;
+      else high = mid;
     }
-    return rank;
+    return low;
+  }
+
+  private isCounted(r: number, p: number, x: number, bound: Bound): boolean {
+    const score = this.listpacks.double(r, this.listpacks.skip(r, p));
+    return score < x || (score === x && bound === UPPER_BOUND);
   }
 
   /**
@@ -328,9 +326,10 @@ export class SortedSetType {
   // ---- iteration -----------------------------------------------------------
 
   /** Positions a cursor at `rank` and reads that member. Returns false if the rank is out of range. */
-  seek(e: number, rank: number, cursor: ScoreCursor): boolean {
+  seek(e: number, rank: number, cursor: ScoreCursor, readsScores = true): boolean {
     const r = recordOf(this.arena, e);
     cursor.r = r;
+    cursor.readsScores = readsScores;
     cursor.isTree = kindOf(this.arena, e) === ZSET_TREE;
     if (rank < 0 || rank >= this.count(e)) return false;
     if (cursor.isTree) this.readMember(this.tree.seek(r, rank, cursor.tree), cursor);
@@ -368,15 +367,14 @@ export class SortedSetType {
 
   private readMember(m: number, cursor: ScoreCursor): void {
     this.members.hashedKey(m, cursor.member);
-    cursor.score = this.tree.score(m);
+    if (cursor.readsScores) cursor.score = this.members.score(m);
   }
 
   private readListpackMember(rank: number, cursor: ScoreCursor): void {
     const { listpacks } = this;
-    const at = listpacks.read(cursor.r, cursor.offsets[rank], cursor.member);
-    cursor.score = this.scoreAt(cursor.r, at);
+    cursor.offsets[rank + 1] = listpacks.readPair(cursor.r, cursor.offsets[rank], cursor.member);
+    if (cursor.readsScores) cursor.score = listpacks.double(cursor.r, listpacks.secondAt);
     cursor.rank = rank;
-    cursor.offsets[rank + 1] = listpacks.skip(cursor.r, at);
   }
 
   /**
@@ -394,8 +392,8 @@ export class SortedSetType {
       return 0;
     }
     return this.members.scan(r, cursor, count, (m) => {
-      this.readMember(m, iterator);
-      sink.scored(iterator.member, iterator.score);
+      this.members.key(m, iterator.member);
+      sink.scored(iterator.member, this.members.score(m));
     });
   }
 

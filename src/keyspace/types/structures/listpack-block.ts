@@ -17,6 +17,7 @@
  * being modified.
  */
 import { copyBytes, viewOf } from '../../../base/bytes.js';
+import { parseDouble } from '../../../base/numbers.js';
 import { Slice } from '../../../base/slice.js';
 import type { Arena } from '../../arena.js';
 import { SEG_MASK, SEG_SHIFT } from '../../entry.js';
@@ -28,6 +29,7 @@ import {
   equalsShortText,
   entryNumber,
   isShortText,
+  isText,
   LISTPACK_FRAME,
   ListpackValue,
   readEntry,
@@ -76,6 +78,8 @@ export function emitEntry(sink: ElementSink, u8: Uint8Array, view: DataView, p: 
 }
 
 export class Listpacks {
+  /** The offset of the second entry of the pair that `readPair` has read. */
+  secondAt = 0;
   private readonly encoded = new ListpackValue();
   private readonly second = new ListpackValue();
   private readonly scratch = new Slice();
@@ -170,6 +174,17 @@ export class Listpacks {
     return p + contentBytes(u8, view, at);
   }
 
+  /** Reads the first entry of the pair at `p` into `out`, sets `secondAt`, and returns the offset of the next pair. */
+  readPair(r: number, p: number, out: Slice): number {
+    const block = this.block(r);
+    const u8 = this.arena.u8[block >>> SEG_SHIFT];
+    const view = this.arena.view[block >>> SEG_SHIFT];
+    const first = (block & SEG_MASK) << 3;
+    readEntry(u8, view, first + p, out);
+    this.secondAt = p + contentBytes(u8, view, first + p);
+    return this.secondAt + contentBytes(u8, view, first + this.secondAt);
+  }
+
   /** Passes the entries from offset `from` on to `sink`. */
   emit(r: number, from: number, sink: ElementSink): void {
     const block = this.block(r);
@@ -190,6 +205,18 @@ export class Listpacks {
     const block = this.block(r);
     const at = ((block & SEG_MASK) << 3) + p;
     return entryNumber(this.arena.u8[block >>> SEG_SHIFT], this.arena.view[block >>> SEG_SHIFT], at);
+  }
+
+  /** Like `number`, but parses a string as a double. */
+  double(r: number, p: number): number {
+    const block = this.block(r);
+    const u8 = this.arena.u8[block >>> SEG_SHIFT];
+    const view = this.arena.view[block >>> SEG_SHIFT];
+    const at = ((block & SEG_MASK) << 3) + p;
+    if (isShortText(u8[at])) return parseDouble(u8, at + 1, u8[at] - SHORT_TEXT);
+    if (!isText(u8, at)) return entryNumber(u8, view, at);
+    readEntry(u8, view, at, this.scratch);
+    return parseDouble(u8, this.scratch.off, this.scratch.len);
   }
 
   /** The offset of the entry at `index`, which may equal the count. Counts from offset `from`. */
