@@ -22,9 +22,45 @@ export function allocate<T>(Type: new (length: number) => T, length: number): T 
   }
 }
 
+interface ArrayType<T> {
+  readonly BYTES_PER_ELEMENT: number;
+  new (length: number): T;
+  new (buffer: ArrayBuffer, at: number, length: number): T;
+}
+
+/** The limits of the buffer that workspaces share. An array that would end beyond the larger one is allocated alone. */
+const MIN_SHARED_BYTES = 16 * 1024;
+const MAX_SHARED_BYTES = 4 * 1024 * 1024;
+let shared: WeakRef<ArrayBuffer> | undefined;
+
+/**
+ * The typed arrays of one command. They are valid until the next workspace is created, and are not zeroed.
+ *
+ * V8 runs a full garbage collection whenever new typed arrays add up to a few dozen megabytes, which can cost as much
+ * as the commands that need them. Workspaces therefore share one buffer. It is held weakly, so the next full collection
+ * frees it.
+ */
+export class Workspace {
+  private buffer = shared?.deref();
+  private used = 0;
+
+  take<T>(Type: ArrayType<T>, length: number): T {
+    const at = this.used;
+    const end = at + length * Type.BYTES_PER_ELEMENT;
+    if (end > MAX_SHARED_BYTES) return allocate(Type, length);
+    if (this.buffer === undefined || end > this.buffer.byteLength) {
+      // Earlier arrays stay in the old buffer. The new one has room for them too, for the next command of this size.
+      this.buffer = allocate(ArrayBuffer, Math.min(Math.max(end * 2, MIN_SHARED_BYTES), MAX_SHARED_BYTES));
+      shared = new WeakRef(this.buffer);
+    }
+    this.used = (end + 7) & ~7;
+    return new Type(this.buffer, at, length);
+  }
+}
+
 /** Returns an array of the integers from 0 to `count` − 1. */
-export function indexes(count: number): Uint32Array {
-  const all = allocate(Uint32Array, count);
+export function indexes(count: number, workspace?: Workspace): Uint32Array {
+  const all = workspace?.take(Uint32Array, count) ?? allocate(Uint32Array, count);
   for (let i = 0; i < count; i++) all[i] = i;
   return all;
 }
@@ -124,7 +160,8 @@ export function stableSort(items: Uint32Array, compare: Compare): Uint32Array {
   return items;
 }
 
-function mergeSort(items: Uint32Array, buffer: Uint32Array, from: number, end: number, compare: Compare): void {
+/** Sorts a range of `items`. `buffer` must have room for half of the range. */
+export function mergeSort(items: Uint32Array, buffer: Uint32Array, from: number, end: number, compare: Compare): void {
   if (end - from <= SHORT_RUN) return insertionSort(items, from, end, compare);
   const half = (end - from) >>> 1;
   let right = from + half;

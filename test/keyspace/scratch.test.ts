@@ -2,7 +2,7 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { OutOfMemoryError } from '../../src/keyspace/memory/segment-pool.js';
-import { allocate, IntegerSet, indexes, NumberList, stableSort } from '../../src/keyspace/scratch.js';
+import { allocate, IntegerSet, indexes, NumberList, stableSort, Workspace } from '../../src/keyspace/scratch.js';
 
 test('NumberList preserves its contents when it grows', () => {
   const numbers = Array.from({ length: 100 }, (_, i) => i / 3 - 5);
@@ -38,4 +38,19 @@ test('stableSort() produces the same order as Array.prototype.sort()', () => {
 
 test('allocate() throws OutOfMemoryError if the array cannot be allocated', () => {
   expect(() => allocate(Float64Array, 2 ** 53)).toThrow(OutOfMemoryError);
+});
+
+test('the arrays of a workspace do not overlap, whether they fit in the shared buffer or not', () => {
+  const workspace = new Workspace();
+  const arrays = [3, 5, 100_001, 7, 5_000_000, 1].flatMap((length) =>
+    [Uint8Array, Float64Array].map((Type) => workspace.take(Type, length)),
+  );
+  for (const [i, array] of arrays.entries()) array.fill(i);
+  expect(arrays.map((array) => [array[0], array.at(-1)])).toEqual(arrays.map((_, i) => [i, i]));
+});
+
+test('a workspace reuses the memory of the previous one', () => {
+  const take = () => new Workspace().take(Uint32Array, 50_000).buffer;
+  const first = take();
+  expect(take() === first).toBe(true);
 });

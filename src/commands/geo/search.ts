@@ -9,7 +9,7 @@ import { Slice } from '../../base/slice.js';
 import { NONE, TYPE_ZSET, WRONG, ZSET_LISTPACK, ZSET_TREE } from '../../keyspace/entry.js';
 import { EVENT } from '../../keyspace/events.js';
 import type { Database } from '../../keyspace/database.js';
-import { indexes, NumberList, stableSort } from '../../keyspace/scratch.js';
+import { indexes, NumberList, stableSort, Workspace } from '../../keyspace/scratch.js';
 import { RIGHT } from '../../keyspace/types/common.js';
 import { LOWER_BOUND } from '../../keyspace/types/sorted-set.js';
 import type { Request } from '../../resp/request.js';
@@ -70,7 +70,7 @@ function search(request: Request, reply: ReplyWriter, db: Database, session: Ses
   const query = readQuery(request, reply, db, e, form, session);
   if (query === null) return;
   const matches: Matches = {
-    members: new Copies(),
+    members: new Copies(new Workspace()),
     scores: new NumberList(),
     distances: new NumberList(),
   };

@@ -8,6 +8,7 @@ import { ERRORS } from '../../base/errors.js';
 import { Slice } from '../../base/slice.js';
 import { HASH_LISTPACK, NONE, TYPE_HASH, WRONG } from '../../keyspace/entry.js';
 import type { Database } from '../../keyspace/database.js';
+import { Workspace } from '../../keyspace/scratch.js';
 import { Copies } from '../../keyspace/types/copies.js';
 import type { Request } from '../../resp/request.js';
 import type { ReplyWriter } from '../../resp/writer.js';
@@ -141,7 +142,7 @@ function pickLive(
 ): void {
   const { expiredBefore, random, values } = db.engine;
   const { cursor } = values.hashes;
-  const live = new Copies();
+  const live = new Copies(new Workspace());
   for (values.hashes.start(e, cursor); values.hashes.next(cursor); ) {
     if (cursor.expireAt < expiredBefore) continue;
     live.add(cursor.field);

@@ -1,19 +1,19 @@
 /**
  * The sorting step of SORT: numeric, or bytewise with ALPHA.
  *
- * Integer weights use an LSD radix sort, one byte per pass, which needs no comparison function:
+ * Numbers are distributed over buckets of equal width, which needs no comparison function. A bucket with many numbers
+ * is distributed again. A merge sort does the rest: short ranges, equal numbers, and numbers that are very unevenly
+ * spread.
  *
- *   weights 770 3 258
- *   indexes   0 1   2
- *   low bytes  2 3 2 ─▶ 0 2 1
- *   high bytes 3 0 1 ─▶ 1 2 0
+ *   weights   770 3 258 9 512
+ *   buckets   │ 3 9 │ 258 │ 512 │     │ 770 │
  *
  * Elements with equal numeric weights are ordered by their bytes, so that all servers produce the same result.
  *
  * HOT path (benchmark: official). The variable `p` is an element index.
  */
 import type { WeightSyntax } from '../../base/numbers.js';
-import { allocate, indexes, stableSort } from '../../keyspace/scratch.js';
+import { type Compare, mergeSort, type Workspace } from '../../keyspace/scratch.js';
 
 export interface OrderOptions {
   readonly isAlpha: boolean;
@@ -30,86 +30,104 @@ export interface Weights {
   compare(i: number, k: number): number;
 }
 
-/** The radix sort processes one byte per pass. A larger radix would slow down short inputs. */
-const RADIX = 256;
+/** More buckets would not stay in the first-level cache. */
+const MAX_BUCKETS = 2048;
+/** Comparing is faster for a range with fewer numbers. */
+const DISTRIBUTED_FROM = 12;
+/** Bounds the passes over numbers that a distribution hardly separates, such as the powers of two. */
+const MAX_DEPTH = 6;
 
 /** Element indexes in sorted order. */
 export type Permutation = Uint32Array;
 
-/** Sorts elements by their weights. Without ALPHA, returns null if a weight is not a number. */
+/** Sorts `positions` by the elements' weights. Without ALPHA, returns false if a weight is not a number. */
 export function order(
+  positions: Permutation,
   elements: Weights,
   weights: Weights,
   { isAlpha, isDescending, syntax }: OrderOptions,
-): Permutation | null {
-  const positions = isAlpha ? sortByBytes(weights, isDescending) : sortByNumbers(elements, weights, syntax);
-  if (positions !== null && isDescending) positions.reverse();
-  return positions;
-}
-
-/** Returns the identity permutation. */
-export function identityOf({ count }: Weights): Permutation {
-  return indexes(count);
-}
-
-/** Sorts bytewise. Equal elements keep their original order, even after the caller reverses the result for DESC. */
-function sortByBytes(weights: Weights, isReversed: boolean): Permutation {
-  return stableSort(identityOf(weights), (i, k) => weights.compare(i, k) || (isReversed ? k - i : i - k));
-}
-
-function sortByNumbers(elements: Weights, weights: Weights, syntax: WeightSyntax): Permutation | null {
+  workspace: Workspace,
+): boolean {
   const { count } = weights;
-  const numbers = allocate(Float64Array, count);
-  let allIntegers = true;
-  let low = Number.MAX_SAFE_INTEGER;
-  let high = Number.MIN_SAFE_INTEGER;
-  for (let i = 0; i < count; i++) {
-    const number = weights.number(i, syntax);
-    if (Number.isNaN(number)) return null;
-    numbers[i] = number;
-    allIntegers &&= Number.isInteger(number);
-    if (number < low) low = number;
-    if (number > high) high = number;
+  if (isAlpha) {
+    // Equal elements keep their original order, even after the reversal for DESC.
+    const compare: Compare = (i, k) => weights.compare(i, k) || (isDescending ? k - i : i - k);
+    mergeSort(positions, workspace.take(Uint32Array, count >>> 1), 0, count, compare);
+  } else {
+    const numbers = workspace.take(Float64Array, count);
+    if (!readNumbers(weights, syntax, numbers)) return false;
+    new NumberSort(positions, numbers, elements, workspace).sort(0, count, 0);
   }
-  if (!allIntegers || high - low > Number.MAX_SAFE_INTEGER) return sortByDoubles(elements, numbers);
-  return sortEqual(elements, numbers, radixSort(numbers, low, high));
+  if (isDescending) positions.reverse();
+  return true;
 }
 
-function sortByDoubles(elements: Weights, numbers: Float64Array): Permutation {
-  return stableSort(identityOf(elements), (i, k) => {
-    const [a, b] = [numbers[i]!, numbers[k]!];
-    return a === b ? elements.compare(i, k) : a < b ? -1 : 1;
-  });
+function readNumbers(weights: Weights, syntax: WeightSyntax, numbers: Float64Array): boolean {
+  for (let i = 0; i < numbers.length; i++) {
+    numbers[i] = weights.number(i, syntax);
+    if (Number.isNaN(numbers[i])) return false;
+  }
+  return true;
 }
 
-function radixSort(numbers: Float64Array, low: number, high: number): Uint32Array {
-  const count = numbers.length;
-  const counts = new Uint32Array(RADIX);
-  let positions = indexes(count);
-  let next: Uint32Array = allocate(Uint32Array, count);
-  for (let unit = 1; (high - low) * unit >= 1; unit /= RADIX) {
-    counts.fill(0);
-    for (let i = 0; i < count; i++) counts[((numbers[i]! - low) * unit) & (RADIX - 1)]!++;
-    for (let digit = 0, begin = 0; digit < RADIX; digit++) {
-      const size = counts[digit]!;
-      counts[digit] = begin;
-      begin += size;
+class NumberSort {
+  private readonly buffer: Uint32Array;
+  /** The bucket of the number at each index of `positions`. A nested distribution overwrites only its own range. */
+  private readonly buckets: Uint16Array;
+  private readonly starts: Uint32Array;
+  private readonly compare: Compare;
+
+  constructor(
+    private readonly positions: Permutation,
+    private readonly numbers: Float64Array,
+    elements: Weights,
+    workspace: Workspace,
+  ) {
+    this.buffer = workspace.take(Uint32Array, numbers.length);
+    this.buckets = workspace.take(Uint16Array, numbers.length);
+    this.starts = workspace.take(Uint32Array, Math.min(numbers.length, MAX_BUCKETS));
+    this.compare = (i, k) => (numbers[i] === numbers[k] ? elements.compare(i, k) : numbers[i] < numbers[k] ? -1 : 1);
+  }
+
+  sort(from: number, end: number, depth: number): void {
+    if (end - from < DISTRIBUTED_FROM || depth === MAX_DEPTH || !this.distribute(from, end))
+      return mergeSort(this.positions, this.buffer, from, end, this.compare);
+    const { buckets } = this;
+    for (let first = from, i = from + 1; first < end; i++) {
+      if (i < end && buckets[i] === buckets[first]) continue;
+      if (i > first + 1) this.sort(first, i, depth + 1);
+      first = i;
     }
-    for (let i = 0; i < count; i++) {
-      const p = positions[i]!;
-      next[counts[((numbers[p]! - low) * unit) & (RADIX - 1)]!++] = p;
-    }
-    [positions, next] = [next, positions];
   }
-  return positions;
-}
 
-/** Sorts each run of equal weights by the elements' bytes. */
-function sortEqual(elements: Weights, numbers: Float64Array, positions: Uint32Array): Uint32Array {
-  for (let from = 0, i = 1; i <= positions.length; i++) {
-    if (i < positions.length && numbers[positions[i]!] === numbers[positions[from]!]) continue;
-    if (i > from + 1) stableSort(positions.subarray(from, i), (a, b) => elements.compare(a, b));
-    from = i;
+  /** Orders a range by bucket. Returns false if its numbers are all equal, or too far apart to subtract. */
+  private distribute(from: number, end: number): boolean {
+    const { positions, numbers, buffer, buckets, starts } = this;
+    let low = Number.POSITIVE_INFINITY;
+    let high = Number.NEGATIVE_INFINITY;
+    for (let i = from; i < end; i++) {
+      const p = (buffer[i] = positions[i]);
+      if (numbers[p] < low) low = numbers[p];
+      if (numbers[p] > high) high = numbers[p];
+    }
+    const size = Math.min(end - from, MAX_BUCKETS);
+    // Rounding never reverses the order of two numbers, and cannot move the highest one beyond the last bucket.
+    const scale = (size - 0.5) / (high - low);
+    if (!(scale > 0 && scale < Number.POSITIVE_INFINITY)) return false;
+    starts.fill(0, 0, size);
+    for (let i = from; i < end; i++) starts[((numbers[buffer[i]] - low) * scale) | 0]++;
+    for (let bucket = 0, start = from; bucket < size; bucket++) {
+      const count = starts[bucket];
+      starts[bucket] = start;
+      start += count;
+    }
+    for (let i = from; i < end; i++) {
+      const p = buffer[i];
+      const bucket = ((numbers[p] - low) * scale) | 0;
+      const to = starts[bucket]++;
+      positions[to] = p;
+      buckets[to] = bucket;
+    }
+    return true;
   }
-  return positions;
 }

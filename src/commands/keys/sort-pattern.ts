@@ -13,7 +13,8 @@ import { NONE, TYPE_HASH, TYPE_STRING } from '../../keyspace/entry.js';
 import type { Database } from '../../keyspace/database.js';
 import { Request } from '../../resp/request.js';
 import type { ReplyWriter } from '../../resp/writer.js';
-import { Copies, allocateBuffer } from '../../keyspace/types/copies.js';
+import type { Workspace } from '../../keyspace/scratch.js';
+import { Copies } from '../../keyspace/types/copies.js';
 import type { Permutation, Weights } from './sort-order.js';
 import { readLive } from '../hashes/expired.js';
 
@@ -71,7 +72,7 @@ export class Pattern {
       keyRequest.view = viewOf(keyRequest.buf);
     }
     copyBytes(keyRequest.buf, keyRequest.view, prefix.length, u8, view, off, len);
-    keyRequest.buf.set(suffix, prefix.length + len);
+    for (let i = 0; i < suffix.length; i++) keyRequest.buf[prefix.length + len + i] = suffix[i];
     keyRequest.restart();
     keyRequest.push(0, length);
     return keyRequest;
@@ -84,17 +85,25 @@ export class PatternValues implements Weights {
   readonly texts: Copies;
   private readonly isPresent: Uint8Array;
 
-  constructor(elements: Copies, positions: Permutation, patterns: readonly Pattern[], db: Database) {
+  constructor(
+    elements: Copies,
+    positions: Permutation,
+    patterns: readonly Pattern[],
+    db: Database,
+    workspace: Workspace,
+  ) {
     this.count = positions.length * patterns.length;
-    this.texts = new Copies(positions.length);
-    this.isPresent = allocateBuffer(this.count);
+    this.texts = new Copies(workspace, this.count);
+    this.isPresent = workspace.take(Uint8Array, this.count);
     const slice = new Slice();
-    for (const index of positions)
-      for (const pattern of patterns) {
-        const isFound = pattern.follow(elements.read(index, slice), db);
-        this.isPresent[this.texts.count] = Number(isFound);
-        this.texts.add(isFound ? slice : EMPTY);
-      }
+    for (let n = 0; n < positions.length; n++)
+      for (let k = 0; k < patterns.length; k++) this.add(patterns[k], elements.read(positions[n], slice), db);
+  }
+
+  private add(pattern: Pattern, element: Slice, db: Database): void {
+    const isFound = pattern.follow(element, db);
+    this.isPresent[this.texts.count] = isFound ? 1 : 0;
+    this.texts.add(isFound ? element : EMPTY);
   }
 
   number(i: number, syntax: WeightSyntax): number {

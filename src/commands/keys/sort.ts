@@ -14,6 +14,7 @@ import { ERRORS } from '../../base/errors.js';
 import { LIST, NONE, TYPE_LIST, TYPE_SET, TYPE_ZSET, ZSET_LISTPACK } from '../../keyspace/entry.js';
 import { EVENT } from '../../keyspace/events.js';
 import type { Database } from '../../keyspace/database.js';
+import { indexes, Workspace } from '../../keyspace/scratch.js';
 import { RIGHT } from '../../keyspace/types/common.js';
 import { Slice } from '../../base/slice.js';
 import type { Request } from '../../resp/request.js';
@@ -23,7 +24,7 @@ import { allows, type Handler, type Session } from '../handler.js';
 import { readInteger } from '../arguments.js';
 import { Copies } from '../../keyspace/types/copies.js';
 import { elementsOf } from './sort-elements.js';
-import { order, type Permutation, identityOf } from './sort-order.js';
+import { order, type Permutation } from './sort-order.js';
 import { PatternValues, Pattern } from './sort-pattern.js';
 
 interface Options {
@@ -54,13 +55,15 @@ function run(request: Request, reply: ReplyWriter, db: Database, session: Sessio
     options.isAlpha = true;
   }
   const { by, gets } = options;
-  const elements = e === NONE ? new Copies(0) : elementsOf(db, e, type);
-  const positions = by?.isConstant
-    ? storedOrder(elements, type !== TYPE_SET && options.isDescending)
-    : order(elements, by === null ? elements : new PatternValues(elements, identityOf(elements), [by], db), options);
-  if (positions === null) return reply.error(ERRORS.SORT_DOUBLE);
+  const workspace = new Workspace();
+  const elements = e === NONE ? new Copies(workspace, 0) : elementsOf(db, e, type, workspace);
+  const positions = indexes(elements.count, workspace);
+  if (!by?.isConstant) {
+    const weights = by === null ? elements : new PatternValues(elements, positions, [by], db, workspace);
+    if (!order(positions, elements, weights, options, workspace)) return reply.error(ERRORS.SORT_DOUBLE);
+  } else if (type !== TYPE_SET && options.isDescending) positions.reverse();
   const chosen = limited(positions, options);
-  const found = gets.length === 0 ? null : new PatternValues(elements, chosen, gets, db);
+  const found = gets.length === 0 ? null : new PatternValues(elements, chosen, gets, db, workspace);
   if (options.store === 0) return found === null ? writeElements(elements, chosen, reply) : found.write(reply);
   const list = found === null ? listOf(elements, chosen, db) : listOf(found.texts, null, db);
   reply.integer(db.store(list, request, options.store, EVENT.sortstore, true));
@@ -121,11 +124,6 @@ function mayLeaveSlot(request: Request, i: number, session: Session): boolean {
   if (!session.node.isCluster) return false;
   if (!allows(session, 'sortPatternsInSlot')) return true;
   return request.text(i) !== '#' && slotOfPattern(request.text(i)) !== slotOfText(request.text(1));
-}
-
-function storedOrder(elements: Copies, isReversed: boolean): Permutation {
-  const positions = identityOf(elements);
-  return isReversed ? positions.reverse() : positions;
 }
 
 function limited(positions: Permutation, { from, count }: Options): Permutation {

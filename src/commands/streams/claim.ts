@@ -10,6 +10,7 @@
  */
 import { ERRORS, unknownClaimOption } from '../../base/errors.js';
 import { NONE, TYPE_STREAM } from '../../keyspace/entry.js';
+import { Workspace } from '../../keyspace/scratch.js';
 import { Copies } from '../../keyspace/types/copies.js';
 import { RIGHT } from '../../keyspace/types/common.js';
 import type { StreamId } from '../../keyspace/types/stream-id.js';
@@ -219,7 +220,7 @@ export const xautoclaim: Handler = (request, reply, db) => {
 function claimFrom(id: StreamId, claim: Claim, count: number): void {
   const { group, reply } = claim;
   const { groups, pendingCursor: position } = group.db.engine.values.streams;
-  const gone = new Copies();
+  const gone = new Copies(new Workspace());
   const mark = reply.mark();
   let taken = 0;
   let p = groups.seekPending(group.g, id, position);

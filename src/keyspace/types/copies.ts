@@ -4,16 +4,17 @@
  *   bytes    │ first │ second │ third │ free │      one shared buffer: a Buffer each would cost more than the sort
  *   offsets  0       5        11      16
  *
- * Unlike the slices of a cursor, the copies stay valid when the command writes to the keyspace.
+ * Unlike the slices of a cursor, the copies stay valid when the command writes to the keyspace. They end with their
+ * workspace.
  *
  * HOT path (benchmark: official). Variables: `i` and `k` are indexes of copied elements.
  */
-import { copyBytes, tryBuffer, viewOf } from '../../base/bytes.js';
+import { copyBytes, viewOf } from '../../base/bytes.js';
 import { parseWeight, type WeightSyntax } from '../../base/numbers.js';
 import type { Slice } from '../../base/slice.js';
-import { NO_MEMORY, OutOfMemoryError } from '../memory/segment-pool.js';
-import { allocate } from '../scratch.js';
+import type { Workspace } from '../scratch.js';
 import type { ReplyWriter } from '../../resp/writer.js';
+import type { ElementSink } from './common.js';
 
 /** Estimates that size the initial buffers. The byte buffer starts with at most MAX_INITIAL_BYTES. */
 const TYPICAL_BYTES = 12;
@@ -21,16 +22,9 @@ const TYPICAL_COUNT = 15;
 const MAX_INITIAL_BYTES = 1 << 20;
 const MAX_UINT32 = 2 ** 32 - 1;
 
-/** Allocates a working buffer for a command. Throws `OutOfMemoryError` on failure. */
-export function allocateBuffer(bytes: number): Buffer {
-  const buffer = tryBuffer(bytes);
-  if (buffer === null) throw new OutOfMemoryError(NO_MEMORY);
-  return buffer;
-}
-
-export class Copies {
+export class Copies implements ElementSink {
   count = 0;
-  private bytes: Buffer;
+  private bytes: Uint8Array;
   private view: DataView;
   /**
    * Integers as long as they fit. A number from a Float64Array is a double to V8, and one such offset would turn the
@@ -38,13 +32,21 @@ export class Copies {
    */
   private offsets: Uint32Array | Float64Array;
 
-  constructor(expected = TYPICAL_COUNT) {
-    this.bytes = Buffer.allocUnsafe(Math.min(expected * TYPICAL_BYTES, MAX_INITIAL_BYTES));
+  constructor(
+    private readonly workspace: Workspace,
+    expected = TYPICAL_COUNT,
+  ) {
+    this.bytes = workspace.take(Uint8Array, Math.min(expected * TYPICAL_BYTES, MAX_INITIAL_BYTES));
     this.view = viewOf(this.bytes);
-    this.offsets = allocate(Uint32Array, expected + 1);
+    this.offsets = workspace.take(Uint32Array, expected + 1);
+    this.offsets[0] = 0;
   }
 
   add({ u8, view, off, len }: Slice): void {
+    this.bulk(u8, view, off, len);
+  }
+
+  bulk(u8: Uint8Array, view: DataView, off: number, len: number): void {
     const at = this.offsets[this.count];
     if (at + len > this.bytes.length) this.growBytes(at, len);
     if (this.count + 1 === this.offsets.length) this.resizeOffsets(this.offsets.length * 2);
@@ -53,7 +55,7 @@ export class Copies {
   }
 
   private growBytes(used: number, more: number): void {
-    const longer = allocateBuffer(used * 2 + more);
+    const longer = this.workspace.take(Uint8Array, used * 2 + more);
     longer.set(this.bytes.subarray(0, used));
     this.bytes = longer;
     this.view = viewOf(longer);
@@ -61,7 +63,9 @@ export class Copies {
   }
 
   private resizeOffsets(length: number): void {
-    const longer = this.bytes.length > MAX_UINT32 ? allocate(Float64Array, length) : allocate(Uint32Array, length);
+    const { bytes, workspace } = this;
+    const longer =
+      bytes.length > MAX_UINT32 ? workspace.take(Float64Array, length) : workspace.take(Uint32Array, length);
     longer.set(this.offsets);
     this.offsets = longer;
   }
@@ -91,7 +95,8 @@ export class Copies {
     const { offsets, bytes } = this;
     let a = offsets[i];
     let b = offsets[k];
-    const [aEnd, bEnd] = [offsets[i + 1], offsets[k + 1]];
+    const aEnd = offsets[i + 1];
+    const bEnd = offsets[k + 1];
     while (a < aEnd && b < bEnd && bytes[a] === bytes[b]) {
       a++;
       b++;

@@ -38,3 +38,26 @@ test('SORT orders a list correctly with DESC, LIMIT, ALPHA and STORE', () => {
     { numRuns: tries(100) },
   );
 });
+
+const SPREADS: Record<string, (i: number) => number> = {
+  'evenly spread fractions': (i) => ((i * 7919) % 5003) / 7,
+  'timestamps beside a zero': (i) => (i === 9 ? 0 : 1.7e12 + ((i * 7919) % 3001)),
+  'powers of two': (i) => 2 ** (((i * 7919) % 2000) - 1000),
+  'numbers whose difference overflows': (i) => ((i % 3) - 1) * 1.7e308,
+  'numbers that differ in the last bit': (i) => 1e-300 * (1 + ((i * 7919) % 3) * 2 ** -52),
+};
+
+test.each(Object.entries(SPREADS))('SORT orders %s, as elements and as BY weights', (_, numberOf) => {
+  const server = new CommandRunner();
+  // The sizes grow and shrink, so that a command finds the working memory of a larger one.
+  for (const size of [20, 6000, 50]) {
+    const list = Array.from({ length: size }, (_, i) => String(numberOf(i)));
+    server.run('DEL', 'list', 'ids');
+    server.run('RPUSH', 'list', ...list);
+    server.run('RPUSH', 'ids', ...list.map((_, i) => String(i)));
+    server.run('MSET', ...list.flatMap((number, i) => [`w:${i}:x`, number]));
+    const sorted = list.toSorted(byNumber);
+    expect(wordsOf(server.run('SORT', 'list'))).toEqual(sorted);
+    expect(wordsOf(server.run('SORT', 'ids', 'BY', 'w:*:x', 'GET', 'w:*:x'))).toEqual(sorted);
+  }
+});
