@@ -64,6 +64,7 @@ describe.each(PROFILE_NAMES)('under %s', (profile) => {
         if (operation !== 'DIFF' && call('COPY', 'd', 'e', 'REPLACE') === 1)
           expect(call('MEMORY', 'USAGE', 'd', 'SAMPLES', 0)).toBe(call('MEMORY', 'USAGE', 'e', 'SAMPLES', 0));
       }
+      expect(call('SINTERCARD', 3, ...KEYS)).toBe(combine('INTER', sources).length);
     }
   });
 
@@ -85,7 +86,12 @@ describe.each(PROFILE_NAMES)('under %s', (profile) => {
         expectStored(expected);
       }
       expect(call('ZINTERCARD', 3, ...KEYS)).toBe(combine('INTER', sources).length);
+      expect(call('ZINTERCARD', 3, ...KEYS, 'LIMIT', 7)).toBe(Math.min(7, combine('INTER', sources).length));
       const all = sorted(sources[0]);
+      for (const [, bound] of all.slice(0, 130)) {
+        expect(call('ZCOUNT', 'a', bound, '+inf')).toBe(all.filter(([, score]) => score >= bound).length);
+        expect(call('ZCOUNT', 'a', '-inf', bound)).toBe(all.filter(([, score]) => score <= bound).length);
+      }
       const skipped = below(all.length);
       call('ZRANGESTORE', 'd', 'a', skipped, -1);
       expectStored(all.slice(skipped));

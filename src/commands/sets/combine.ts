@@ -4,7 +4,7 @@
  * The result is built in a temporary set outside the keyspace, so the destination may also be a source.
  */
 import { ERRORS } from '../../base/errors.js';
-import { NONE, SET_INTSET, SET_LISTPACK, TYPE_SET, WRONG } from '../../keyspace/entry.js';
+import { NONE, SET_INTSET, SET_LISTPACK, SET_TABLE, TYPE_SET, WRONG } from '../../keyspace/entry.js';
 import { EVENT } from '../../keyspace/events.js';
 import type { Database } from '../../keyspace/database.js';
 import type { SetCombiner } from '../../keyspace/types/set-combiner.js';
@@ -29,10 +29,15 @@ function sourcesOf(request: Request, from: number, to: number, reply: ReplyWrite
 
 /** Starts iterating over the intersection, in the order of the smallest set. All sources must exist. */
 function selectCommon(db: Database, sources: readonly number[]): SetCombiner {
-  const { sets, setCombiner } = db.engine.values;
-  const sorted = [...new Set(sources)].sort((a, b) => sets.count(a) - sets.count(b));
+  const { setCombiner } = db.engine.values;
+  const sorted = smallestFirst(db, sources);
   setCombiner.select(sorted[0], 'in all', sorted.slice(1));
   return setCombiner;
+}
+
+function smallestFirst(db: Database, sources: readonly number[]): number[] {
+  const { sets } = db.engine.values;
+  return [...new Set(sources)].sort((a, b) => sets.count(a) - sets.count(b));
 }
 
 type Combine = (db: Database, sources: readonly number[], result: number) => void;
@@ -149,6 +154,10 @@ export function sintercard(request: Request, reply: ReplyWriter, db: Database): 
   const sources = sourcesOf(request, 2, 2 + keys, reply, db);
   if (sources === null) return;
   if (sources.includes(NONE)) return reply.integer(0);
+  if (sources.every((e) => db.kind(e) === SET_TABLE)) {
+    const tables = smallestFirst(db, sources).map((e) => db.record(e));
+    return reply.integer(db.engine.values.members.countCommon(tables, limit));
+  }
   const common = selectCommon(db, sources);
   let count = 0;
   while ((limit === 0 || count < limit) && common.next()) count++;

@@ -7,7 +7,7 @@
  * Union and intersection process the smallest source first, which is faster. The order is visible to clients, because
  * it affects the rounding of floating-point sums.
  */
-import { NONE, ZSET_LISTPACK, ZSET_TREE } from '../../keyspace/entry.js';
+import { NONE, SET_TABLE, ZSET_LISTPACK, ZSET_TREE } from '../../keyspace/entry.js';
 import { EVENT } from '../../keyspace/events.js';
 import type { Database } from '../../keyspace/database.js';
 import type { SortedSetBuilder } from '../../keyspace/types/sorted-set-builder.js';
@@ -59,8 +59,12 @@ export function zdiffstore(request: Request, reply: ReplyWriter, db: Database, s
 export function zintercard(request: Request, reply: ReplyWriter, db: Database, session: Session): void {
   const plan = readPlan(request, FORMS.zintercard, reply, db, session);
   if (plan === null) return;
-  let count = 0;
   const sources = smallestFirst(plan);
+  if (sources.every(({ kind }) => kind === ZSET_TREE || kind === SET_TABLE)) {
+    const tables = sources.map(({ r }) => r);
+    return reply.integer(db.engine.values.members.countCommon(tables, plan.limit));
+  }
+  let count = 0;
   forEachMember(db, sources[0], (member) => {
     for (let i = 1; i < sources.length; i++) if (!isIn(db, sources[i], member)) return true;
     return ++count !== plan.limit;

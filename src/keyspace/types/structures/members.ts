@@ -25,6 +25,7 @@ import {
   LONG_KEY,
   LONG_VALUE,
   META,
+  NEXT,
   NO_EXPIRY,
   SEG_MASK,
   SEG_SHIFT,
@@ -37,6 +38,8 @@ import type { TableOps } from '../../slot-table.js';
 
 /** The number of buckets that an iteration prefetches at a time. */
 const AHEAD = 128;
+/** A table with fewer buckets gains less from prefetching than it costs. */
+const TOUCHED_FROM = 2048;
 
 /** The position of an iteration over a table. */
 export class TableCursor {
@@ -80,6 +83,32 @@ export class Members {
   find(t: number, key: Slice): number {
     this.hash = this.hashOf(key);
     return this.tables.find(t, this.hash, key.u8, key.view, key.off, key.len);
+  }
+
+  /** Counts the members that are in all `sources`, up to `limit` unless that is 0. Iterates over the first table. */
+  countCommon(sources: readonly number[], limit: number): number {
+    const { arena, tables } = this;
+    const t = sources[0];
+    const n = tables.bucketCount(t);
+    let count = 0;
+    for (let bucket = 0; bucket < n; bucket++) {
+      if (bucket % AHEAD === 0 && n >= TOUCHED_FROM) this.touchAhead(t, bucket, Math.min(n, bucket + AHEAD));
+      for (let m = tables.bucketHead(t, bucket); m !== 0; ) {
+        const seg = m >>> SEG_SHIFT;
+        const w = arena.i32[seg];
+        const u8 = arena.u8[seg];
+        const view = arena.view[seg];
+        const i = (m & SEG_MASK) << 1;
+        const start = keyStart(w[i + META]);
+        const length = (w[i + META] & LONG) === 0 ? w[i + LENS] & 255 : w[i + ((start - 8) >> 2)];
+        let k = 1;
+        while (k < sources.length && tables.find(sources[k], w[i + HASH], u8, view, (i << 2) + start, length) !== 0)
+          k++;
+        if (k === sources.length && ++count === limit) return count;
+        m = w[i + NEXT];
+      }
+    }
+    return count;
   }
 
   /**
