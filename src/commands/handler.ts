@@ -185,6 +185,8 @@ export interface Transaction {
   /** The union of the queued commands' flags. */
   flags: number;
   queue(request: Request): void;
+  /** Called after the last command has run. The next transaction may then overwrite `queued`. */
+  release(): void;
   /** The total size of the queued arguments, in bytes. */
   readonly bytes: number;
   /** True if a command was rejected while queuing. EXEC then fails with EXECABORT. */

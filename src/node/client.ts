@@ -1,5 +1,4 @@
 /** A client connected to a node. Extends `BaseClient` with transactions, WATCH, blocking, tracking and replication. */
-import { viewOf } from '../base/bytes.js';
 import type { NodeApi, Session, Transaction } from '../commands/handler.js';
 import type { Wait } from '../commands/blocking.js';
 import type { Waiter } from './blocking/blocking.js';
@@ -14,17 +13,12 @@ import type { Tracking } from './tracking/tracking.js';
 import type { WatchedKeys } from './key-events/watched-keys.js';
 import type { Dispatcher } from '../commands/dispatch.js';
 import { BaseClient, type BaseClientOwner, type Connection } from './connections/base-client.js';
+import { QueuedCommands } from './queued-commands.js';
 
 /** The approximate memory overhead per watched key, covering both the by-key and the by-client index. */
 const WATCH_BYTES = 100;
 /** The heap size of a queued command, excluding its arguments. */
 const QUEUED_BYTES = 400;
-/**
- * Padding after the last argument. Keys are read one 32-bit word at a time, so a read can extend past the key's end.
- */
-const PADDING = 8;
-const MIN_BUFFER_BYTES = 256;
-const MAX_BUFFER_BYTES = 64 * 1024;
 
 /** A no-op connection for internal clients, whose commands come from the AOF or a script. */
 export const NO_CONNECTION: Connection = {
@@ -62,50 +56,6 @@ export interface ExecSuspension {
 }
 
 const EMPTY = Buffer.alloc(0);
-const EMPTY_VIEW = viewOf(EMPTY);
-
-/** The commands queued by MULTI. They are copied, because the read buffer is reused. */
-class QueuedCommands implements Transaction {
-  readonly queued: Request[] = [];
-  flags = 0;
-  hasErrors = false;
-  /** The total size of the arguments, reported as `multi-mem` by CLIENT LIST. */
-  bytes = 0;
-  /**
-   * The buffer that the next queued commands are copied into. Commands share buffers, because freeing many small
-   * buffers is slow.
-   */
-  private buffer = EMPTY;
-  private view = EMPTY_VIEW;
-  private used = 0;
-
-  constructor(
-    private readonly flagsOf: Int32Array,
-    private readonly client: Client,
-  ) {}
-
-  /**
-   * Queues a copy of the request. The request is dropped if EXEC will fail anyway, so that a client that ignores errors
-   * does not waste memory.
-   */
-  queue(request: Request): void {
-    if (this.hasErrors || this.client.isWatchDirty) return;
-    const bytes = request.totalBytes();
-    if (this.used + bytes + PADDING > this.buffer.length) this.allocate(bytes + PADDING);
-    this.queued.push(request.copyTo(this.buffer, this.view, this.used));
-    this.used += bytes;
-    this.bytes += Math.max(PADDING, bytes);
-    this.flags |= this.flagsOf[request.command] ?? 0;
-  }
-
-  private allocate(bytes: number): void {
-    this.buffer = Buffer.allocUnsafe(
-      Math.max(bytes, MIN_BUFFER_BYTES, Math.min(this.buffer.length * 2, MAX_BUFFER_BYTES)),
-    );
-    this.view = viewOf(this.buffer);
-    this.used = 0;
-  }
-}
 
 export class Client extends BaseClient implements Session {
   declare readonly node: ClientOwner;
@@ -198,6 +148,7 @@ export class Client extends BaseClient implements Session {
     }
     this.inExec = false;
     this.runningTransaction = null;
+    transaction.release();
   }
 
   /**

@@ -169,12 +169,7 @@ export class Request {
   /** Returns a copy with its own buffer, for a request that must outlive its handler, such as a blocked command. */
   copy(): Request {
     const buf = Buffer.allocUnsafeSlow(Math.max(8, this.totalBytes()));
-    return this.copyTo(buf, viewOf(buf), 0);
-  }
-
-  /** Returns a copy whose arguments are stored consecutively in `buf`, starting at offset `p`. */
-  copyTo(buf: Buffer, view: DataView, p: number): Request {
-    return this.copyInto(new Request(buf, view, this.argc), p);
+    return this.copyInto(new Request(buf, viewOf(buf), this.argc), 0);
   }
 
   /** Overwrites `copy` with this request. The arguments must fit in its buffer from offset `p` on. */

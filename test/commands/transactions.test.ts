@@ -33,3 +33,21 @@ test('EXEC aborts if a watched key is deleted because its slot is dropped', () =
   for (const line of ['MULTI', 'PING']) client.cmd(line);
   expect(client.cmd('EXEC')).toBe('*-1\r\n');
 });
+
+test('open transactions keep their commands while others run and reuse memory', () => {
+  const server = new TestNode();
+  const clients = [server.connect(), server.connect(), server.connect()];
+  const expected: string[][] = clients.map(() => []);
+  for (const client of clients) client.cmd('MULTI');
+  for (let step = 0; step < 3000; step++) {
+    const i = (step * step + (step >> 3)) % clients.length;
+    const text = `${step}`.repeat(1 + (step % 37) ** 2);
+    if (step % 5 > 0) {
+      clients[i].cmd(step % 3 === 0 ? `EXISTS${' k'.repeat(step % 40)} k` : `ECHO ${text}`);
+      expected[i].push(step % 3 === 0 ? ':0\r\n' : `$${text.length}\r\n${text}\r\n`);
+      continue;
+    }
+    expect(clients[i].cmd('EXEC')).toBe(`*${expected[i].length}\r\n${expected[i].splice(0).join('')}`);
+    clients[i].cmd('MULTI');
+  }
+});
