@@ -74,14 +74,19 @@ function scanKeys(request: Request, reply: ReplyWriter, db: Database, session: S
 /** Applies SCAN's TYPE filter. In Redis 7.0 the check counts as a keyspace hit, or as a miss if the key has expired. */
 function isOfType(db: Database, e: number, type: string): boolean {
   const { scanType } = db.engine.profile;
-  if (scanType === 'known') return type === db.typeName(e).toLowerCase() && !expireIfNeeded(db, e);
-  if (scanType === 'compare') return !expireIfNeeded(db, e) && type === db.typeName(e).toLowerCase();
+  if (scanType === 'known') return isNamed(db.typeName(e), type) && !expireIfNeeded(db, e);
+  if (scanType === 'compare') return !expireIfNeeded(db, e) && isNamed(db.typeName(e), type);
   if (db.isExpired(e)) {
     db.lookupNoTouch(Request.of(db.keyBytes(e)), 0);
     return false;
   }
   db.engine.hits++;
-  return type === db.typeName(e).toLowerCase();
+  return isNamed(db.typeName(e), type);
+}
+
+/** Only the names of module types have capitals, so most names need no conversion. */
+function isNamed(name: string, type: string): boolean {
+  return name.length === type.length && (name === type || name.toLowerCase() === type);
 }
 
 function writeRandomKey(_request: Request, reply: ReplyWriter, db: Database): void {
