@@ -99,6 +99,7 @@ export class OfflineClusterNode {
       describe: () => cluster.describeCluster(CLOCKS),
       counts: () => cluster.counts(),
       nodes: () => cluster.nodes(),
+      writeSlots: (_session, _reply, write) => write(),
       failureReportCount: (id) => cluster.failureReportCount(id, CLOCKS),
       links: () => cluster.describeLinks().map((link) => ({ ...link, queuedBytes: link.direction === 'to' ? 0 : 42 })),
       explain: (subject) => cluster.explainSubject(subject, CLOCKS),

@@ -127,6 +127,8 @@ export interface ClusterApi {
   counts(): ClusterCounts;
   /** The nodes themselves, for CLUSTER SLOTS. Copies would cost more than the rest of that command. */
   nodes(): readonly Readonly<Node>[];
+  /** Writes the reply of CLUSTER SLOTS: the previous one if it still applies, and otherwise with `write`. */
+  writeSlots(session: Session, reply: ReplyWriter, write: () => void): void;
   /** Returns the number of failure reports about a node, or null if the node is unknown. */
   failureReportCount(id: string): number | null;
   links(): LinkReport[];

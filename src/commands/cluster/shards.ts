@@ -15,6 +15,10 @@ import { type ClusterCall, type Fields, inCluster, replicasOf, writeFields } fro
 type LiveNode = Readonly<Node>;
 
 export const slots: Handler = inCluster((call) => {
+  call.cluster.writeSlots(call.session, call.reply, () => writeRuns(call));
+});
+
+function writeRuns(call: ClusterCall): void {
   const { reply, cluster } = call;
   const nodes = cluster.nodes();
   const runs: { range: SlotRange; owner: LiveNode; replicas: LiveNode[] }[] = [];
@@ -33,7 +37,7 @@ export const slots: Handler = inCluster((call) => {
     writeEndpoint(owner, call);
     for (const replica of replicas) writeEndpoint(replica, call);
   }
-});
+}
 
 function byFirstSlot(a: { range: SlotRange }, b: { range: SlotRange }): number {
   return a.range.from - b.range.from;

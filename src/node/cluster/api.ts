@@ -11,7 +11,13 @@ import type { ClusterCounts, ClusterView } from '../../gossip/operator/views.js'
 import type { ReplyWriter } from '../../resp/writer.js';
 import { shortestHashTags } from '../../slots/hash-tags.js';
 import { type AnnounceRule, applyAnnounceRules, parseAnnounceRules } from '../../slots/announce-rules.js';
-import { addressesFor, type ClientAddresses, type EndpointType, type NodeAddresses } from '../../slots/endpoint.js';
+import {
+  addressesFor,
+  type ClientAddresses,
+  type ClientView,
+  type EndpointType,
+  type NodeAddresses,
+} from '../../slots/endpoint.js';
 import type { SlotMap } from '../../slots/slot-map.js';
 import type { Client } from '../client.js';
 import type { Node } from '../node.js';
@@ -37,6 +43,19 @@ export function watchClusterConfig(config: Config, membership: Membership): void
   });
 }
 
+/** The last reply of CLUSTER SLOTS, and everything besides the configuration that it depends on. */
+interface SlotsReply {
+  readonly bytes: Buffer;
+  readonly stepCount: number;
+  readonly resp: number;
+  readonly view: ClientView;
+}
+
+function viewOf(session: Session): ClientView {
+  const { link } = session as Client;
+  return { isSecure: link.isSecure ?? false, isIpv6: link.remote.startsWith('[') };
+}
+
 export class NodeCluster implements ClusterApi {
   readonly migrations: SlotMigrations;
   readonly trimmer: SlotTrimmer;
@@ -45,6 +64,7 @@ export class NodeCluster implements ClusterApi {
   private readonly config: Config;
   private announceRules: readonly AnnounceRule[] = [];
   private hashTags: readonly string[] | null = null;
+  private slotsReply: SlotsReply | null = null;
 
   constructor(
     private readonly membership: Membership,
@@ -59,6 +79,7 @@ export class NodeCluster implements ClusterApi {
   }
 
   private applyConfig(): void {
+    this.slotsReply = null;
     const rules = parseAnnounceRules(this.config.clusterAnnounceRules);
     if (typeof rules !== 'string') this.announceRules = rules; // the directive has been validated
     const isEnabled = this.config.clusterSlotStatsEnabled.length > 0 && this.config.profile.shardIds;
@@ -98,11 +119,28 @@ export class NodeCluster implements ClusterApi {
 
   addressesOf(node: NodeAddresses, session: Session): ClientAddresses {
     const { link } = session as Client;
-    const view = { isSecure: link.isSecure ?? false, isIpv6: link.remote.startsWith('[') };
     // In Redis 7.0 only a node with a TLS main port has a second port, also after CONFIG SET tls-cluster no.
     const isMainPortTls = this.config.tlsCluster || (!this.config.profile.shardIds && node.address.plainPort !== 0);
-    const addresses = addressesFor(node, view, isMainPortTls);
+    const addresses = addressesFor(node, viewOf(session), isMainPortTls);
     return this.announceRules.length === 0 ? addresses : applyAnnounceRules(this.announceRules, link, addresses);
+  }
+
+  /**
+   * Clients ask for the slots in bursts, when they connect or after a failover. That is too rare for V8 to optimize the
+   * code that builds the reply.
+   */
+  writeSlots(session: Session, reply: ReplyWriter, write: () => void): void {
+    if (this.announceRules.length > 0) return write(); // the reply depends on the client's address
+    const { stepCount } = this.membership;
+    const { resp } = reply;
+    const view = viewOf(session);
+    const last = this.slotsReply;
+    const isSameView = last?.view.isSecure === view.isSecure && last.view.isIpv6 === view.isIpv6;
+    if (isSameView && last.stepCount === stepCount && last.resp === resp) return reply.rawBytes(last.bytes);
+    const mark = reply.mark();
+    write();
+    const bytes = reply.copyFrom(mark);
+    this.slotsReply = bytes === null ? null : { bytes, stepCount, resp, view };
   }
 
   hashTagOf(slot: number): string {

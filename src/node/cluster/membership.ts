@@ -89,6 +89,8 @@ class PeerLink implements LinkEvents {
 }
 
 export class Membership {
+  /** Only a step changes the cluster's state, so what was derived from it holds while this count stays the same. */
+  stepCount = 0;
   private readonly links = new Map<LinkId, PeerLink>();
   /** The port on which the bus listens. It does not change when CONFIG SET changes the client port. */
   readonly busPort: number;
@@ -320,6 +322,7 @@ export class Membership {
     this.outbox.flush();
     const { clocks } = this;
     if (isTickOverdue(this.cluster.view, Math.floor(clocks.nowMs))) this.hooks.stalled();
+    this.stepCount++;
     const effects = this.cluster.step(event, clocks, event.kind === 'AdminCommand' && event.command.name === 'SETSLOT');
     this.onStep?.(event, effects);
     this.effectRunner.run(effects);
