@@ -13,6 +13,10 @@ const PROTOCOLS = [2, 3];
 const CONFIG = { 'cluster-enabled': 'yes', 'repl-diskless-sync-delay': 0 };
 const REQUESTS = 1000;
 const WARM_UP_ROUNDS = 3;
+/**
+ * Few nodes get more requests of one of these commands in their life, so most clients meet code that is not optimized.
+ */
+const FIRST_REQUESTS = 1000;
 
 async function microsPerRequest(server, client, command, count) {
   const before = cpuUs(server.pid);
@@ -38,10 +42,24 @@ async function firstUse(start) {
   return times;
 }
 
+async function startSix(start) {
+  const startShard = () => Promise.all([start({ config: CONFIG }), start({ config: CONFIG })]);
+  return (await formCluster(await Promise.all([startShard(), startShard(), startShard()]))).nodes;
+}
+
+/** Returns the CPU µs of the first requests of each command. Each has its own node, which no other has warmed up. */
+async function coldCost(start, count) {
+  const nodes = await startSix(start);
+  const costs = {};
+  for (const [i, command] of COMMANDS.entries())
+    costs[command] = await microsPerRequest(nodes[i].server, nodes[i].client, command, count);
+  await Promise.all(nodes.map((node) => node.kill()));
+  return costs;
+}
+
 /** Returns the median CPU µs of each command, by protocol. The commands take turns, as they do in a handshake. */
 async function warmCost(start, rounds, count) {
-  const startShard = () => Promise.all([start({ config: CONFIG }), start({ config: CONFIG })]);
-  const { nodes } = await formCluster(await Promise.all([startShard(), startShard(), startShard()]));
+  const nodes = await startSix(start);
   const [{ server, client }] = nodes;
   const costs = {};
   for (const protocol of PROTOCOLS) {
@@ -59,9 +77,14 @@ async function warmCost(start, rounds, count) {
 
 async function measureServer(start, rounds, scale) {
   const firsts = [];
+  const colds = [];
   for (let round = 0; round < rounds; round++) firsts.push(await firstUse(start));
+  for (let round = 0; round < Math.min(rounds, 3); round++)
+    colds.push(await coldCost(start, Math.ceil(FIRST_REQUESTS * scale)));
+  const medians = (all) => Object.fromEntries(COMMANDS.map((it) => [it, median(all.map((each) => each[it]))]));
   return {
-    firstMs: Object.fromEntries(COMMANDS.map((command) => [command, median(firsts.map((each) => each[command]))])),
+    firstMs: medians(firsts),
+    coldUs: medians(colds),
     us: await warmCost(start, rounds, Math.ceil(REQUESTS * scale)),
   };
 }
@@ -84,13 +107,16 @@ export async function measureConnect({ servers: { valkey, ...others }, rounds, s
   const printRow = (title, cellOf) =>
     console.log(title.padEnd(40) + COMMANDS.map((it) => cellOf(it).padStart(16)).join(''));
   printRow('', (command) => command);
-  for (const [name, { us, firstMs }] of Object.entries(figures)) {
+  for (const [name, { us, coldUs, firstMs }] of Object.entries(figures)) {
     for (const protocol of PROTOCOLS)
       printRow(`${name}, RESP${protocol}, CPU µs`, (command) => {
         const ratio = us[protocol][command] / figures.valkey.us[protocol][command];
         if (name.startsWith('ours')) verdicts.judge('connect', `${name}, RESP${protocol}, ${command}`, ratio);
         return `${significant(us[protocol][command])} (${fixed(ratio)})`;
       });
+    printRow(`${name}, cold, CPU µs`, (command) => {
+      return `${significant(coldUs[command])} (${fixed(coldUs[command] / figures.valkey.coldUs[command])})`;
+    });
     printRow(`${name}, first use, ms`, (command) => fixed(firstMs[command], 1));
   }
   return figures;

@@ -141,11 +141,16 @@ export async function measureOfficial({ servers, only, ...size }, verdicts) {
     const isData = isDataWorkload(spec);
     printRow((kind) => fixed(us[kind], 1) + (kind === 'redis8' ? '' : ` (${fixed(us[kind] / us.redis8)})`), spec.name);
     if (isData) verdicts.judge('official data command', spec.name, us.ours / us.redis8);
-    rows.push({ name: spec.name, us, isData });
+    rows.push({ name: spec.name, us, isData, isPipelined: scaleDown(spec).run.depth > 1 });
   }
-  const meanOf = (kind) => geoMean(rows.map(({ us }) => us[kind] / us.redis8));
-  printRow((kind) => `(${fixed(meanOf(kind))})`, `geometric mean of ${rows.length} workloads`);
-  if (only === undefined) verdicts.judge('official geo-mean', '', meanOf('ours'));
+  const printMean = (some, title, threshold) => {
+    const meanOf = (kind) => geoMean(some.map(({ us }) => us[kind] / us.redis8));
+    printRow((kind) => `(${fixed(meanOf(kind))})`, `geometric mean of ${some.length} ${title}`);
+    if (only === undefined) verdicts.judge(threshold, '', meanOf('ours'));
+  };
+  printMean(rows, 'workloads', 'official geo-mean');
+  const pipelined = rows.filter(({ isPipelined }) => isPipelined);
+  if (pipelined.length > 0) printMean(pipelined, 'pipelined workloads', 'official pipelined');
   await Promise.all(subjects.map(({ server }) => server.stop()));
   return rows;
 }

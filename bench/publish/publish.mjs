@@ -7,6 +7,7 @@
  *
  *    --commit HASH      writes the tables from the kept results of that commit, and measures nothing
  *    --tables a,b       measures and writes only these tables, such as everyday,explore
+ *    --except a,b       leaves these tables as they are, and names the commit at which they were measured
  *    --baseline DIR     also measures the build in this checkout where a part can; the page does not show it
  */
 import { execFileSync, spawnSync } from 'node:child_process';
@@ -18,8 +19,9 @@ import { PROJECT } from '../../test/support/programs.mjs';
 import { CHART, drawChart } from './chart.mjs';
 import { PAGES, PUBLISHED, readTables, SEPARATE_TABLES, writeSomeTables, writeTables } from './tables.mjs';
 
+const text = { type: 'string' };
 const { values: options } = parseCommandLine(import.meta.filename, {
-  options: { commit: { type: 'string' }, tables: { type: 'string' }, baseline: { type: 'string' } },
+  options: { commit: text, tables: text, except: text, baseline: text },
 });
 const git = (...args) => execFileSync('git', args, { cwd: PROJECT, encoding: 'utf8' }).trim();
 
@@ -46,8 +48,10 @@ function measure(part) {
 const describeMachine = () => ({ node: process.versions.node, cores: availableParallelism(), cpu: cpus()[0].model });
 
 const tables = options.tables?.split(',');
-if (tables?.some((name) => !Object.hasOwn(SEPARATE_TABLES, name)))
-  exitWith(`--tables accepts ${Object.keys(SEPARATE_TABLES).join(', ')}.`);
+const except = options.except?.split(',') ?? [];
+if (tables !== undefined && except.length > 0) exitWith('give --tables or --except, not both.');
+if ((tables ?? except).some((name) => !Object.hasOwn(SEPARATE_TABLES, name)))
+  exitWith(`--tables and --except accept ${Object.keys(SEPARATE_TABLES).join(', ')}.`);
 
 const commit = git('rev-parse', '--short=8', options.commit ?? 'HEAD');
 const dir = join(PROJECT, 'build', 'bench', commit);
@@ -68,11 +72,16 @@ if (options.commit === undefined) {
   mkdirSync(dir, { recursive: true });
 }
 const results = { machine: { commit, ...kept('machine', describeMachine) } };
-const parts = tables?.flatMap((name) => SEPARATE_TABLES[name]) ?? Object.keys(PUBLISHED);
+const partsOf = (names) => names.flatMap((name) => SEPARATE_TABLES[name]);
+const parts = tables ? partsOf(tables) : Object.keys(PUBLISHED).filter((part) => !partsOf(except).includes(part));
 for (const part of parts) results[part] = kept(part, () => measure(part));
+const { method } = readTables(readFileSync(join(PROJECT, PAGES[0]), 'utf8'));
 for (const path of PAGES.map((page) => join(PROJECT, page))) {
   const page = readFileSync(path, 'utf8');
-  writeFileSync(path, tables === undefined ? writeTables(page, results) : writeSomeTables(page, results, tables));
+  writeFileSync(
+    path,
+    tables === undefined ? writeTables(page, results, except, method) : writeSomeTables(page, results, tables),
+  );
 }
 const { applications } = readTables(readFileSync(join(PROJECT, PAGES[0]), 'utf8'));
 writeFileSync(join(PROJECT, CHART), drawChart(applications));

@@ -37,6 +37,7 @@ export const PUBLISHED = {
   durable: '--rounds 3 --scale 0.5',
   proxy: '--rounds 3 --scale 0.3',
   copy: '--keys 2000000 --rounds 1',
+  rebalance: '--rounds 3',
 };
 
 /** The tables that can be measured alone, and their parts. `applications` includes `applications/cpu` and its like. */
@@ -52,6 +53,7 @@ export const SEPARATE_TABLES = {
   saving: ['saving'],
   'hard-cases': ['hard-cases'],
   shapes: ['shapes'],
+  search: ['search', 'vectors'],
 };
 
 const ms = (value) => (value < 10 ? fixed(value, 1) : thousands(value));
@@ -95,17 +97,20 @@ function wholeCluster({ 'whole-cluster': { figures } }) {
 function connect({ connect: { figures } }) {
   const { valkey, 'ours valkey-9': ours } = figures;
   const commands = Object.keys(valkey.firstMs);
+  const profiles = Object.keys(figures).flatMap((name) => (name.startsWith('ours') ? figures[name] : []));
+  const coldRatiosOf = (command) => profiles.map(({ coldUs }) => coldUs[command] / valkey.coldUs[command]);
   const ratiosOf = (command) =>
-    Object.entries(figures)
-      .filter(([name]) => name.startsWith('ours'))
-      .flatMap(([, { us }]) => Object.keys(us).map((protocol) => us[protocol][command] / valkey.us[protocol][command]));
+    profiles.flatMap(({ us }) =>
+      Object.keys(us).map((protocol) => us[protocol][command] / valkey.us[protocol][command]),
+    );
   const rowOf = (title, cellOf) => [title, ...commands.map(cellOf)];
   return table(
     ['Measurement', ...commands],
     [
-      rowOf('CPU µs, sextet', (command) => significant(ours.us[2][command])),
-      rowOf('CPU µs, Valkey 9.1', (command) => significant(valkey.us[2][command])),
-      rowOf('Ratio, in three profiles and both protocols', (command) => range(ratiosOf(command))),
+      rowOf('Cold, CPU µs, sextet', (command) => significant(ours.coldUs[command])),
+      rowOf('Cold, CPU µs, Valkey 9.1', (command) => significant(valkey.coldUs[command])),
+      rowOf('Cold, ratio in three profiles', (command) => range(coldRatiosOf(command))),
+      rowOf('Warm, ratio in three profiles and both protocols', (command) => range(ratiosOf(command))),
       rowOf('First use, ms, sextet', (command) => ms(ours.firstMs[command])),
       rowOf('First use, ms, Valkey 9.1', (command) => ms(valkey.firstMs[command])),
     ],
@@ -118,14 +123,15 @@ const WORST_ROWS = 5;
 function official({ official: { figures } }) {
   const ratioOf = ({ us }) => us.ours / us.redis8;
   const sorted = figures.toSorted((a, b) => ratioOf(b) - ratioOf(a));
-  const worst = sorted.filter(({ isData }) => isData).filter((each, i) => i < WORST_ROWS || ratioOf(each) > 2);
+  const worst = sorted.filter(({ isData }) => isData).filter((each, i) => i < WORST_ROWS || ratioOf(each) > 1.5);
   const rowOf = (title, each) => [title, significant(each.us.ours), significant(each.us.redis8), fixed(ratioOf(each))];
+  const pipelined = figures.filter(({ isPipelined }) => isPipelined);
   const other = sorted.find(({ isData }) => !isData);
   return table(
     ['Workload', 'sextet, µs', 'Redis 8.8, µs', 'Ratio'],
     [
       [`Geometric mean of ${figures.length} workloads`, '', '', fixed(geoMean(figures.map(ratioOf)))],
-      ['Median', '', '', fixed(median(figures.map(ratioOf)))],
+      [`Geometric mean of the ${pipelined.length} pipelined ones`, '', '', fixed(geoMean(pipelined.map(ratioOf)))],
       ...worst.map((each) => rowOf(`\`${each.name}\``, each)),
       rowOf(`The worst of the others, \`${other.name}\``, other),
     ],
@@ -321,7 +327,7 @@ function durability({ durable: { figures } }) {
   );
 }
 
-function others({ modules, proxy, copy: { figures: copy } }) {
+function others({ modules, proxy, copy: { figures: copy }, rebalance }) {
   const rates = (prefix) => modules.figures['P=16'].filter(({ test }) => test.startsWith(prefix)).map((it) => it.ratio);
   const proxied = (depth) =>
     barsOf(proxy, 'proxy').flatMap(({ subject, value }) => (subject.endsWith(depth) ? value : []));
@@ -340,6 +346,11 @@ function others({ modules, proxy, copy: { figures: copy } }) {
         "a replica's full sync",
         fixed(copy.copySeconds / copy.syncSeconds),
       ],
+      ...Object.entries(rebalance.figures).map(([keys, { ours, real }]) => [
+        `Time of \`sextet rebalance\` with ${thousands(Number(keys))} keys`,
+        'redis-cli on Redis',
+        fixed(ours / real),
+      ]),
     ],
   );
 }
@@ -380,9 +391,18 @@ export const TABLES = {
   others,
 };
 
-/** Returns the page with every table replaced. `results` has the output of each part, and `machine`. */
-export function writeTables(page, results) {
-  return page.replace(REGION, (_, start, name, end) => [start, TABLES[name](results), end].join('\n\n'));
+/**
+ * Returns the page with its tables replaced. `results` has the output of each part, and `machine`. A table in `except`
+ * stays, and names the commit and machine of `method`, the previous table of that name, unless it names others.
+ */
+export function writeTables(page, results, except = [], method = []) {
+  return page.replace(REGION, (region, start, name, end) => {
+    if (!except.includes(name.split('/')[0])) return [start, TABLES[name](results), end].join('\n\n');
+    const [[, commit], [, machine]] = method;
+    return region.includes('Measured at')
+      ? region
+      : region.replace(end, `Measured at ${commit} on ${machine}.\n\n${end}`);
+  });
 }
 
 /** Like `writeTables`, for some tables. Each names its commit and machine, which may differ from those of the page. */

@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { CHART, drawChart } from '../../bench/publish/chart.mjs';
-import { PAGES, readTables, TABLES, writeSomeTables } from '../../bench/publish/tables.mjs';
+import { PAGES, readTables, TABLES, writeSomeTables, writeTables } from '../../bench/publish/tables.mjs';
 
 const read = (path: string): string => readFileSync(new URL(`../../${path}`, import.meta.url), 'utf8');
 
@@ -60,6 +60,17 @@ test('publishing one table names its commit and keeps the others', () => {
   const page = writeSomeTables(pages, { machine, 'hard-cases': { figures } }, ['hard-cases']);
   expect(readTables(page)).toEqual({ ...tables, 'hard-cases': [tables['hard-cases'][0], ['Case', '1', '2']] });
   expect(page).toContain('Measured at `abcdef12`');
+});
+
+test('a table that is left out names the commit at which it was measured, once', () => {
+  const old = '<!-- table saving -->\n\n| a |\n\n<!-- /table -->';
+  const method = (commit: string) => [
+    ['Commit', commit],
+    ['Machine', 'a CPU'],
+  ];
+  const page = writeTables(old, {}, ['saving'], method('`abc`'));
+  expect(page).toBe(old.replace('| a |', '| a |\n\nMeasured at `abc` on a CPU.'));
+  expect(writeTables(page, {}, ['saving'], method('`def`'))).toBe(page);
 });
 
 test.each(['MGET', 'MSET'])('the pages have one throughput for %s', (workload) => {
