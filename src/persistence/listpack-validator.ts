@@ -49,16 +49,16 @@ export class ListpackValidator {
   }
 
   /**
-   * Returns true if the `count` entries are what adding them to a set one by one would store: they are unique, have
-   * their usual encoding, and none is longer than `maxLength`.
+   * Returns true if the `count` entries are what adding them to a set one by one would store: they are unique, and have
+   * their usual encoding.
    */
-  isCanonicalSet({ u8, view, off }: Slice, count: number, maxLength: number): boolean {
+  isCanonicalSet({ u8, view, off }: Slice, count: number): boolean {
     const { encoded, field, hasher } = this;
     const mask = this.clear(count * 2);
     for (let n = count, p = off; n > 0; n--) {
       const next = readEntry(u8, view, p, field);
       encoded.measure(field);
-      if (field.len > maxLength || !encoded.isCanonicalAt(u8, view, p)) return false;
+      if (!encoded.isCanonicalAt(u8, view, p)) return false;
       if (!this.insert(u8, view, p, hasher.hash(field.u8, field.view, field.off, field.len), mask)) return false;
       p = next;
     }

@@ -230,8 +230,9 @@ export class ValueBuilder {
     const isListpack = limits.listpackSetsAndLists && sets.fitsListpack(count, 0);
     const e = this.allocate(isListpack ? SET_LISTPACK : SET_INTSET, 0);
     listpack.set(value.u8, value.view, value.off + LISTPACK_HEADER, value.len - LISTPACK_FRAME);
-    // Adding the members one by one searches the listpack for each, which takes quadratic time.
-    if (isListpack && this.validator.isCanonicalSet(listpack, count, limits.setMaxListpackValue)) {
+    // Adding the members one by one searches the listpack for each, which takes quadratic time. As in Redis,
+    // a loaded listpack stays one even if a member exceeds `set-max-listpack-value`.
+    if (isListpack && this.validator.isCanonicalSet(listpack, count)) {
       listpacks.adopt(this.entries.record(e), listpack.u8, listpack.view, listpack.off, count);
       return OK;
     }

@@ -269,13 +269,13 @@ describe('RESTORE of a listpack set', () => {
     expect(restoreSet(FIVE, asText('5'))).toContain('Bad data format');
   });
 
-  test('creates a hash table if a member exceeds set-max-listpack-value', () => {
+  test('keeps the listpack if a member exceeds set-max-listpack-value, as Redis 8.8 and Valkey 9.1 do', () => {
     newer.engine.values.limits.setMaxListpackValue = 3;
     const encodings = ['abc', 'abcd'].map((member) => {
       restoreSet(FIVE, asText(member));
       return newer.run('OBJECT', 'ENCODING', 'r');
     });
-    expect(encodings).toEqual([expect.stringContaining('listpack'), expect.stringContaining('hashtable')]);
+    expect(encodings).toEqual([expect.stringContaining('listpack'), expect.stringContaining('listpack')]);
   });
 });
 
