@@ -1,14 +1,14 @@
 /** The stops of `sextet race`. test/conformance/relay/race-stores.mjs has those that need real stores. */
-import { execFile } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { type AddressInfo, createServer } from 'node:net';
 import { tmpdir } from 'node:os';
-import { join, resolve } from 'node:path';
+import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { isAllowed, parseAllowed } from '../../src/cli/race/allowed.js';
 import { springVariables } from '../../src/cli/race/spring.js';
 import { hasProc } from '../../src/tools/running/processes.js';
+import { runRace } from '../support/run-race.mjs';
 
 test.each([
   ['localhost:6379', '::1', 6379, undefined, true],
@@ -64,12 +64,12 @@ async function race(requests: string, port: number, ...flags: string[]) {
   onTestFinished(() => rmSync(cwd, { recursive: true }));
   writeFileSync(join(cwd, 'a.http'), requests);
   const command = [process.execPath, '-e', APPLICATION, String(port)];
-  const args = [resolve(import.meta.dirname, '../../bin/sextet.js'), 'race', 'a.http', '--json', ...flags, '--'];
   const env = { PATH: process.env.PATH, CACHE_URL: `redis://127.0.0.1:${port}` };
-  const child = execFile(process.execPath, [...args, ...command], { cwd, env });
-  let stdout = '';
-  child.stdout!.on('data', (text) => (stdout += text));
-  const [code] = await once(child, 'close');
+  const { code, stdout } = await runRace(['a.http', '--json', ...flags, '--', ...command], {
+    cwd,
+    env,
+    own: `${port}`,
+  });
   return { code, ...JSON.parse(stdout) };
 }
 

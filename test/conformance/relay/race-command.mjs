@@ -1,10 +1,8 @@
 /** `sextet race` on real Postgres. After each call, the database must be unchanged, and nothing may be left. */
 import assert from 'node:assert/strict';
-import { execFile } from 'node:child_process';
 import { once } from 'node:events';
 import { createServer } from 'node:net';
-import { join } from 'node:path';
-import { PROJECT } from '../../support/programs.mjs';
+import { runRace } from '../../support/run-race.mjs';
 import { until } from '../../support/until.mjs';
 import { load } from './packages.mjs';
 
@@ -38,14 +36,9 @@ async function race(url, mode, flags = [], { interruptsAt, file = 'race.http' } 
   const witness = createServer((socket) => helpers.push(socket.resume())).listen(0, '127.0.0.1');
   await once(witness, 'listening');
   const env = { ...process.env, DATABASE_URL: url, WITNESS_PORT: witness.address().port };
-  const args = [join(PROJECT, 'bin/sextet.js'), 'race', file, ...flags, '--', 'node', 'race-app.mjs', mode];
+  const args = [file, ...flags, '--', 'node', 'race-app.mjs', mode];
   try {
-    const result = await new Promise((resolve) => {
-      const child = execFile(process.execPath, args, { cwd: import.meta.dirname, env }, (_, stdout, stderr) =>
-        resolve({ code: child.exitCode, stdout, output: stdout + stderr }),
-      );
-      child.stderr.on('data', (text) => interruptsAt?.test(text) && child.kill('SIGINT'));
-    });
+    const result = await runRace(args, { cwd: import.meta.dirname, env, interruptsAt });
     assert.deepEqual(await query(url, CONTENTS), before);
     await until(() => helpers.every(({ closed }) => closed), { describe: () => 'the helper is still running' });
     return result;

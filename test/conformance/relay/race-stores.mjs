@@ -1,6 +1,5 @@
 /** `sextet race` beside a real Redis and Postgres that stand for the user's own. */
 import assert from 'node:assert/strict';
-import { execFile } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { connect, createServer } from 'node:net';
@@ -8,7 +7,7 @@ import { tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
 import { startServer } from '../../support/launcher.mjs';
 import { freePort } from '../../support/ports.mjs';
-import { PROJECT } from '../../support/programs.mjs';
+import { blamesForeignRedis, runRace } from '../../support/run-race.mjs';
 import { load } from './packages.mjs';
 
 /** The shell stays, so that the server is a descendant, as under `npm start`. */
@@ -23,11 +22,12 @@ async function race({ settings = {}, files, flags = [] }, exitCode, pattern = /.
   const request = `POST http://127.0.0.1:${await freePort()}/buy`;
   const all = { 'a.http': request, '.env': '', 'settings.json': JSON.stringify(settings), ...files };
   for (const [name, text] of Object.entries(all)) writeFileSync(join(cwd, name), text, { mode: 0o700 });
-  const args = [join(PROJECT, 'bin/sextet.js'), 'race', 'a.http', ...flags, '--', ...COMMAND];
   const env = { PATH: cwd + delimiter + process.env.PATH };
-  const [code, output] = await new Promise((resolve) =>
-    execFile(process.execPath, args, { cwd, env }, (error, out, err) => resolve([error ? error.code : 0, out + err])),
-  );
+  const { code, output } = await runRace(['a.http', ...flags, '--', ...COMMAND], {
+    cwd,
+    env,
+    own: JSON.stringify(all),
+  });
   rmSync(cwd, { recursive: true });
   assert(code === exitCode && pattern.test(output) && !output.includes('secret'), `exit code ${code}\n${output}`);
   return output;
@@ -66,7 +66,9 @@ async function redisChecks(checks) {
     await race({ settings: { cache: join(server.dir, 'redis.sock') } }, 1, /your own Redis at .*redis\.sock/);
   });
   await checks.check('race: a connection for a single command stops the search', async () => {
-    await race({ settings: { counterPort: server.port } }, 1, /your own Redis at .* so it was stopped.*\n.*inferred/);
+    const inferred = /your own Redis at .* so it was stopped.*\n.*inferred/;
+    const output = await race({ settings: { counterPort: server.port } }, 1, inferred);
+    assert(blamesForeignRedis(output, ''), 'a test that does not own that Redis would not try again');
     assert((await redis.get('visits')) <= 3);
   });
   await checks.check('race: a connection for a single command warns if only --reset permits it', async () => {

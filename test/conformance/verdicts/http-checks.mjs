@@ -1,10 +1,9 @@
 /** Runs `sextet race` on the rows of http-oracle.mjs. The rules that a report offers must then silence it. */
 import assert from 'node:assert/strict';
-import { execFile } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { startPostgres } from '../../support/databases.mjs';
-import { PROJECT } from '../../support/programs.mjs';
+import { runRace } from '../../support/run-race.mjs';
 import { fetchApplicationPackages, load } from '../relay/packages.mjs';
 import { sliceOf } from '../slice.mjs';
 import { HTTP_ORACLE } from './http-oracle.mjs';
@@ -13,15 +12,12 @@ async function race(dir, url, row, variant, flags) {
   const requests = Object.keys(row.routes({})).map((line) => `### ${line.split('/')[1]}\n${line}\n`);
   writeFileSync(join(dir, 'app.http'), ['### seed\n# @setup\nPOST /seed\n', ...requests].join('\n'));
   const app = [process.execPath, join(import.meta.dirname, 'http-app.mjs'), row.name, variant];
-  const args = [join(PROJECT, 'bin/sextet.js'), 'race', 'app.http', '--json', ...flags, '--', ...app];
   const options = { cwd: dir, env: { ...process.env, DATABASE_URL: url } };
-  const [error, stdout, stderr] = await new Promise((resolve) =>
-    execFile(process.execPath, args, options, (...result) => resolve(result)),
-  );
+  const { code, stdout, stderr } = await runRace(['app.http', '--json', ...flags, '--', ...app], options);
   assert(stdout !== '', stderr);
   const { complete, text, stopped } = JSON.parse(stdout);
   assert.equal(stopped, undefined);
-  if (error !== null) return { verdict: 'fails', text };
+  if (code !== 0) return { verdict: 'fails', text };
   if (!complete) return { verdict: 'incomplete', text };
   return { verdict: stderr.includes('sextet: Warning') ? 'warns' : 'complete', text };
 }
