@@ -24,6 +24,7 @@ import { wholeNumber } from '../slice.mjs';
 import { withTempDir } from './nodes.mjs';
 
 const KEYS = 30_000;
+const FAILOVER_RETRY_MS = 6000;
 const LIBRARY = "#!lua name=app\nredis.register_function('one', function() return 1 end)";
 
 async function restart([primary]) {
@@ -31,9 +32,36 @@ async function restart([primary]) {
   await primary.start();
 }
 
+/** The voters refuse a replica that claims slots which have just moved. Its attempt then ends after five seconds. */
 async function failOver([, replica]) {
-  await replica.call('CLUSTER', 'FAILOVER');
-  await until(async () => (await replica.field('replication', 'role')) === 'master');
+  let retryAt = 0;
+  await until(async () => {
+    if ((await replica.field('replication', 'role')) === 'master') return true;
+    if (performance.now() < retryAt) return false;
+    retryAt = performance.now() + FAILOVER_RETRY_MS;
+    // The command is refused once the replica has won, or while its primary is down.
+    await replica.client.tryCall('CLUSTER', 'FAILOVER');
+  });
+}
+
+/**
+ * Valkey 9.1 fails an assertion if an import ends while its node is paused for a manual failover. The promise asks for
+ * a restart of such a node. Any other exit fails the case. Returns the number of restarts.
+ */
+async function restartCrashedValkeys(nodes) {
+  // A server that has crashed needs some time to write its report, and answers nothing meanwhile.
+  for (const node of nodes) await node.call('PING').catch(() => until(() => node.server.hasExited()));
+  const exited = nodes.filter(({ server }) => server.hasExited());
+  for (const node of exited) {
+    const log = node.server.log();
+    const isKnown = node.kind === 'valkey' && /ASSERTION FAILED.*isPausedActions.*propagateSyncSlotsFinish/s.test(log);
+    expect(
+      isKnown,
+      `${node.name} has exited:\n${/BUG REPORT START.{0,2000}/s.exec(log)?.[0] ?? node.server.logTail()}`,
+    );
+    await node.start();
+  }
+  return exited.length;
 }
 
 /** A side is a shard: its primary and its replica. */
@@ -103,9 +131,10 @@ async function interrupt(shards, operation, fault, share, dir) {
     if (!fault.startsWith('racing')) tool.kill('SIGSTOP');
     await FAULTS[fault]({ tool, source, target }).finally(() => tool.kill('SIGCONT'));
     const first = await ended;
+    const crashes = await restartCrashedValkeys(shards.flat());
     const last = first.code === 0 ? first : await startTool([operation, ...args], dir).ended;
     expect(last.code === 0, `the second run fails:\n${last.output}\nafter the first:\n${first.output}`);
-    return { keys, removed: operation === 'rebalance' ? null : source[0], runs: first === last ? 1 : 2 };
+    return { keys, removed: operation === 'rebalance' ? null : source[0], runs: first === last ? 1 : 2, crashes };
   } finally {
     isWriting = false;
     await writing;
@@ -140,10 +169,10 @@ function runCase(kind, operation, fault, share) {
     try {
       const { nodes, shards } = await formCluster(started, { owners: 3 });
       for (const [primary] of shards.slice(0, 3)) await primary.call('FUNCTION', 'LOAD', LIBRARY);
-      const { keys, removed, runs } = await interrupt(shards, operation, fault, share, dir);
+      const { keys, removed, runs, crashes } = await interrupt(shards, operation, fault, share, dir);
       const remaining = nodes.filter((node) => node !== removed);
       await verify(remaining, keys);
-      return `${keys.length} keys, ${runs === 1 ? 'one run' : 'two runs'}`;
+      return `${keys.length} keys, ${runs === 1 ? 'one run' : 'two runs'}${crashes > 0 ? ', Valkey crashed' : ''}`;
     } finally {
       await Promise.all(started.flat().map((node) => node.kill()));
     }
