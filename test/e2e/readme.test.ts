@@ -7,7 +7,6 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
-import { startAnywhere } from '../../src/tools/up/ports.js';
 import { readmeCommands } from '../lint/readme-commands.js';
 import { freePort } from '../support/launcher.mjs';
 import { ENVIRONMENT, isWindows, ROOT, RunningProcess } from './cli/cli-runner.js';
@@ -16,7 +15,7 @@ const tempDir = mkdtempSync(join(tmpdir(), 'sextet-readme-'));
 const env = {
   ...ENVIRONMENT,
   SEXTET_DIR: join(tempDir, 'data'),
-  SEXTET_PORT: String(startAnywhere(Math.random())),
+  SEXTET_PORT: '0', // `doctor` would check a fixed port even after `up` has found it in use and taken another
   npm_config_ignore_scripts: 'true', // npx may run `prepare`, which would rebuild dist/ under the other tests
 };
 const onPosix = test.skipIf(isWindows);
