@@ -14,6 +14,7 @@ const VERSION = 1;
 const UNREACHABLE = 'it is not reachable';
 /** A node that rejects a connection logs a warning, so the next attempt waits. */
 const REJECTED_MS = 500;
+const MAX_QUIET_MS = 60_000;
 /** A connection that owes a response for this long is replaced. */
 const SILENCE_MS = 30_000;
 
@@ -27,7 +28,8 @@ interface Peer {
 
 export class Peers<Q> {
   private readonly peers = new Map<string, Peer>();
-  private readonly rejectedAt = new Map<string, number>();
+  /** When a node has rejected a connection first and last, since its last response. */
+  private readonly rejections = new Map<string, { readonly firstAt: number; readonly lastAt: number }>();
   private readonly credentials: Credentials;
   private lastId = 0;
 
@@ -56,8 +58,18 @@ export class Peers<Q> {
     peer.channel.send(id, request);
   }
 
-  hasRejected(id: string, withinMs: number): boolean {
-    const at = this.rejectedAt.get(id);
+  /**
+   * Whether background work should leave a node alone, because it does not seem to speak the protocol. A node that
+   * does not know this one yet, or that crashes, closes a connection in the same way. The pause therefore lasts only
+   * as long as the node has been rejecting connections.
+   */
+  isQuiet(id: string): boolean {
+    const { firstAt = 0, lastAt = 0 } = this.rejections.get(id) ?? {};
+    return this.hasRejected(id, Math.min(lastAt - firstAt, MAX_QUIET_MS));
+  }
+
+  private hasRejected(id: string, withinMs: number): boolean {
+    const at = this.rejections.get(id)?.lastAt;
     return at !== undefined && this.node.host.monotonicMs() - at < withinMs;
   }
 
@@ -114,12 +126,13 @@ export class Peers<Q> {
         const respond = pending.get(requestId);
         pending.delete(requestId);
         peer.activeAt = host.monotonicMs();
-        this.rejectedAt.delete(id);
+        this.rejections.delete(id);
         respond?.(response as ShardResponse);
       },
       closed: (reason) => {
         const isRejected = channel.isUp && !channel.hasReceived && reason !== UNREACHABLE;
-        if (isRejected) this.rejectedAt.set(id, host.monotonicMs());
+        const lastAt = host.monotonicMs();
+        if (isRejected) this.rejections.set(id, { firstAt: this.rejections.get(id)?.firstAt ?? lastAt, lastAt });
         this.peers.delete(id);
         for (const respond of pending.values()) respond({ kind: 'lost', reason: isRejected ? this.rejection : reason });
       },

@@ -39,8 +39,6 @@ export interface Asker<Q> {
 const CANNOT_WAIT = 'ERR This command needs all shards of the cluster, so it cannot run inside MULTI or a script';
 const ONE_DATABASE = 'ERR This command needs all shards of the cluster, which is supported only in database 0';
 const UNBLOCKED = 'UNBLOCKED client unblocked before all shards had answered';
-/** Background work leaves a node that does not speak the protocol alone for this long. */
-const QUIET_MS = 60_000;
 
 export class Shards<Q> implements Topology {
   private readonly node: ShardNode;
@@ -129,7 +127,7 @@ export class Shards<Q> implements Topology {
     const others = view.table
       .all()
       .filter(({ id, role, health }) => id !== myId && role === 'primary' && health === 'ok');
-    return others.map(({ id }) => id).filter((id) => !this.peers.hasRejected(id, QUIET_MS));
+    return others.map(({ id }) => id).filter((id) => !this.peers.isQuiet(id));
   }
 
   primaries(): ReturnType<Topology['primaries']> {

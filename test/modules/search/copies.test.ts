@@ -1,5 +1,5 @@
 /** A node's copy of a definition must not act on what only another node, or another cluster, could know. */
-import { describe, expect, test } from 'vitest';
+import { describe, expect, test, vi } from 'vitest';
 import { pair } from '../../support/replication.js';
 import { decode } from '../../support/resp.mjs';
 import { nodeOn, TestHost, TestNode } from '../../support/test-node.js';
@@ -166,6 +166,35 @@ describe('a node from another cluster', () => {
     call(all, node, 'CLUSTER RESET');
     all.advance(500);
     expect(recordsAfterCrash()).toBe(0);
+  });
+});
+
+describe('a node whose only neighbor does not know it', () => {
+  function halfJoined() {
+    const all = clusterNodes(2);
+    const [member, newcomer] = all.nodes;
+    call(all, member, 'CLUSTER ADDSLOTSRANGE 0 16383');
+    meet(all, member, newcomer);
+    call(all, member, `CLUSTER FORGET ${newcomer.text('CLUSTER', 'MYID')}`);
+    call(all, member, 'FT.CREATE i SCHEMA t TEXT');
+    all.breakLinks();
+    all.advance(2500);
+    return { all, member, newcomer };
+  }
+
+  test('gets the definitions within seconds of becoming known', () => {
+    const { all, member, newcomer } = halfJoined();
+    expect(newcomer.run('FT._LIST')).toBe('*0\r\n');
+    meet(all, member, newcomer);
+    expect(call(all, newcomer, 'FT._LIST').map(String)).toEqual(['i']);
+  });
+
+  test('asks less and less often, but at least once a minute', () => {
+    const { all } = halfJoined();
+    all.advance(70_000);
+    const open = vi.spyOn(all, 'open');
+    all.advance(120_000);
+    expect(open).toHaveBeenCalledTimes(2);
   });
 });
 
