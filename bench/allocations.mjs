@@ -33,7 +33,8 @@ const { values: options } = parseArgs({ options: { until: { type: 'string' } } }
 
 const COMMANDS = 32_000;
 const AT_ONCE = 16;
-const WARM_UP = 3;
+/** The JIT compiler allocates too, and is at work until about the tenth round. */
+const ROUNDS = 16;
 /** Smaller than any heap object. */
 const NOTHING = 8;
 /** From this row on the node has a backlog. */
@@ -108,11 +109,10 @@ function play(reads) {
   }
 }
 
-/** Returns the bytes per command. The minimum of three rounds excludes allocations of the JIT compiler. */
+/** Returns the bytes per command. The minimum of the rounds excludes the compiler and the creation of keys. */
 function bytesOf(make) {
   const reads = readsOf(make);
-  for (let round = 0; round < WARM_UP; round++) play(reads);
-  const rounds = Array.from({ length: 3 }, () => {
+  const rounds = Array.from({ length: ROUNDS }, () => {
     globalThis.gc();
     const before = v8.getHeapStatistics().used_heap_size;
     play(reads);
