@@ -38,6 +38,7 @@ const PARTS = {
                        'commands/server/latency.ts', 'commands/acl/', 'node/config/rewrite.ts',
                        'node/diagnosis/latency-doctor.ts'],
   'newer-commands':   ['node/diagnosis/newer-commands.ts', 'commands/docs-syntax.ts'],
+  services:           ['base/services/table.ts', 'base/services/rule.ts', 'node/service/'],
   'json-log':         ['server/logger.ts#jsonLogger'],
   replies:            ['resp/reply-reader.ts#ReplyReader'],
 };
@@ -56,6 +57,7 @@ export const CLI_PARTS = {
            'tools/admin/conflicts.ts#haveSameContent', 'node/config/command-names.ts#isCommandName',
            'embed/directive-check.ts#refusedDirective'],
   race:   ['cli/race/race.ts#runRace'],
+  services: ['base/services/table.ts'],
 };
 
 /** Node's modules that are slow to load and that a plain start does not need. */

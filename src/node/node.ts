@@ -48,6 +48,7 @@ import { Tracking } from './tracking/tracking.js';
 import type { LocalState } from '../gossip/members/restart.js';
 import { Scripting } from './scripting/scripting.js';
 import { acceptsKeyLocking } from './scripting/key-locks.js';
+import { ServiceRules } from './service/service-rules.js';
 import { WriteGuard } from './replication/refusals.js';
 import { WallClock } from './time/wall-clock.js';
 import type { ClientControlApi } from '../commands/connection/client-api.js';
@@ -85,6 +86,8 @@ export class Node extends RespServer<Client, Handler> implements ClientOwner, Cl
   supervisor = NO_SUPERVISOR;
   readonly diagnosis: Diagnosis;
   readonly compatibility: ClusterCompatibility;
+  /** Null unless `managed-service` is set. */
+  readonly service: ServiceRules | null;
   membership: Membership | null = null;
   /**
    * Other nodes list a replica only once they know that its offset is not 0. Redis leaves that to the next heartbeats.
@@ -163,6 +166,7 @@ export class Node extends RespServer<Client, Handler> implements ClientOwner, Cl
     this.server = new Administration(this);
     this.diagnosis = new Diagnosis(this);
     this.compatibility = new ClusterCompatibility(this);
+    this.service = config.managedService === 'none' ? null : new ServiceRules(this);
     if (config.warnNewerThan !== 'none') this.checks.inspectWith(new NewerCommands(this, config.warnNewerThan));
     this.memory.usageOf.modules = () => this.runningModules.memoryBytes();
     this.memory.usageOf.migrations = () => this.clusterApi?.migrations.memoryBytes ?? 0;
@@ -270,10 +274,17 @@ export class Node extends RespServer<Client, Handler> implements ClientOwner, Cl
     if (client.replicaState !== null) client.replicaState.ackedAt = client.lastActiveAt;
     if (client.peerChannel !== null)
       return client.peerChannel.receive(this.requestHandler.readBuffer.subarray(0, length));
+    this.service?.beforeRead(client, length);
     super.serveRead(client, length);
   }
 
   override execute(request: Request, client: Client): void {
+    if (this.service === null) this.dispatch(request, client);
+    else this.service.execute(request, client);
+  }
+
+  /** Runs a request that no rule of a managed service refuses. */
+  dispatch(request: Request, client: Client): void {
     if (this.durable !== null) this.durable.execute(request, client);
     else if (client.replicaState === null) this.dispatcher.execute(request, client);
     else serveReplica(this, client, request);

@@ -61,6 +61,8 @@ test('the code of optional features is outside the parts that every server loads
     'gossip/failover/vote.ts': 'cluster',
     'node/cluster/membership.ts': 'cluster',
     'sentinel/failover/failover.ts': 'sentinel',
+    'base/services/table.ts': 'services',
+    'node/service/conditions.ts': 'services',
     'proxy/proxy.ts': 'proxy',
     'tools/admin/changes.ts': 'cluster-changes',
     'scripting/sandbox.ts': 'lua',

@@ -2,6 +2,7 @@
 import { once } from 'node:events';
 import { createServer } from 'node:net';
 import { afterEach, expect, onTestFinished, test } from 'vitest';
+import { OWN_CONNECTION_MARK } from '../../src/base/services/own-connection.js';
 import { Connection } from '../../src/tools/net/connection.js';
 import { ReplyError } from '../../src/resp/reply-reader.js';
 import { ReplyDecoder } from '../../src/tools/net/reply-decoder.js';
@@ -64,7 +65,7 @@ test('a user name is sent with the password', async () => {
   const requests: string[] = [];
   const address = await serve((request) => (requests.push(request) > 0 ? '+OK\r\n' : null));
   (await Connection.open(address, { user: 'app', password: 'secret', tls: null })).close();
-  expect(requests).toEqual(['*3\r\n$4\r\nAUTH\r\n$3\r\napp\r\n$6\r\nsecret\r\n']);
+  expect(requests).toEqual([`${OWN_CONNECTION_MARK}*3\r\n$4\r\nAUTH\r\n$3\r\napp\r\n$6\r\nsecret\r\n`]);
 });
 
 test('a server that owes a reply may be silent only for the given time', async () => {

@@ -16,8 +16,9 @@ export const EXACTLY = 'exactly';
 export type AcceptRule = (occurrence: Occurrence, exactRule: string) => boolean;
 
 /** The rule has no character that is special between double quotes in a shell, JavaScript or Python. */
-export function exactRuleOf({ kind, command, keys, queued = [], script }: Occurrence): string {
-  const detail = script?.code ? script.name.slice(0, 8) : (script?.name ?? [...queued].sort().join());
+export function exactRuleOf({ kind, command, keys, queued = [], script, serviceRule }: Occurrence): string {
+  const program = script?.code ? script.name.slice(0, 8) : script?.name;
+  const detail = serviceRule?.name ?? program ?? [...queued].sort().join();
   return [EXACTLY, kind, detail === '' ? command : `${command}(${detail})`, ...exactPatternsOf(keys)].join(' ');
 }
 

@@ -3,7 +3,7 @@ import { displayText } from '../../base/text.js';
 import { ADVICE, type Advice, adviceFor, commonAdvice } from './advice.js';
 import type { KeyGroup } from './hash-tag.js';
 import { patternsOf, shapeOf } from './key-patterns.js';
-import { type Key, KINDS, type Occurrence } from './kinds.js';
+import { type Key, KINDS, type Occurrence, type ServiceRule } from './kinds.js';
 import type { Cause, Finding } from './report.js';
 import { summarizeScript } from './script-summary.js';
 
@@ -15,10 +15,11 @@ export interface Entry {
   readonly pair: readonly Key[];
   /** Null unless the advice is a hash tag. */
   readonly group: KeyGroup | null;
+  readonly serviceRule: ServiceRule | undefined;
 }
 
 export function entryOf(occurrence: Occurrence, rule: string, group: KeyGroup | null): Entry {
-  const { kind, command, keys, usedKeys = [], queued = [], script } = occurrence;
+  const { kind, command, keys, usedKeys = [], queued = [], script, serviceRule } = occurrence;
   const patterns = patternsOf(keys);
   const pair = [keys[0], [...keys, ...usedKeys].find(({ slot }) => slot !== keys[0]!.slot)].filter(
     (key) => key !== undefined,
@@ -33,10 +34,10 @@ export function entryOf(occurrence: Occurrence, rule: string, group: KeyGroup | 
     patterns,
     count: 0,
     example: pair.map(({ name, slot }) => ({ key: shown(name), slot })),
-    problem: KINDS[kind].problem,
+    problem: serviceRule?.problem ?? KINDS[kind].problem,
     advice: adviceFor(occurrence),
   };
-  return { finding, pair, group };
+  return { finding, pair, group, serviceRule };
 }
 
 export function summaryOf(code: Buffer | undefined): string | null {
@@ -62,7 +63,8 @@ export function findingOf(entry: Entry): Finding {
 }
 
 /** Findings that share a link have the same cause. */
-function linksOf({ finding: { kind, queued, script }, pair, group }: Entry): unknown[] {
+function linksOf({ finding: { kind, queued, script }, pair, group, serviceRule }: Entry): unknown[] {
+  if (serviceRule !== undefined) return [`${kind} ${serviceRule.name}`];
   if (group === null) return [kind];
   // Two queues of one library share no key, but they have the same namespace or code, and need the same change.
   const scheme = group.suggestTag()?.schemeId;
@@ -94,7 +96,8 @@ function connectedSets<T>(items: readonly T[], linksOfItem: (item: T) => unknown
   });
 }
 
-function fixOf({ pair, group }: Entry, advice: readonly Advice[]): string {
+function fixOf({ pair, group, serviceRule }: Entry, advice: readonly Advice[]): string {
+  if (serviceRule !== undefined) return serviceRule.cure;
   const text = advice.map((each) => ADVICE[each]).join(' ');
   const tag = pair.length < 2 ? null : group?.suggestTag();
   if (!tag) return text;

@@ -2,6 +2,7 @@
  * Decides which commands of a standalone server would go wrong on a cluster of the same profile. It assumes that any
  * two slots may be on different nodes. test/conformance/packages/check-commands.mjs compares it with real clusters.
  */
+import { describeRule, isEnforced, type Restriction, type Service } from '../../base/services/rule.js';
 import { databasesNamedBy } from '../../commands/arguments.js';
 import type { Transaction } from '../../commands/handler.js';
 import { KeyPositions } from '../../commands/keys.js';
@@ -24,6 +25,8 @@ const ONE_NODE: ReadonlySet<string> = new Set(
    function|load function|flush function|delete function|restore
    pubsub|channels pubsub|numsub pubsub|numpat pubsub|shardchannels pubsub|shardnumsub`.split(/\s+/),
 );
+/** The conditions of a service's rules that every cluster has, and that the check finds by itself. */
+const OF_ANY_CLUSTER: readonly Restriction['kind'][] = ['cross-slot', 'script-slot', 'other-database'];
 const NOTIFICATION_CHANNEL = /^__key(space|event|\*)/;
 
 export class Inspector {
@@ -40,7 +43,24 @@ export class Inspector {
   constructor(
     private readonly node: Node,
     private readonly findings: Findings,
-  ) {}
+  ) {
+    const rules = node.service;
+    if (rules !== null) rules.onBroken = (rule, { name }) => this.reportRule(rules.service, rule, name);
+  }
+
+  private reportRule(service: Service, rule: Restriction, command: string): void {
+    // At EXEC, `followTransaction` reports the watched keys too.
+    if (OF_ANY_CLUSTER.includes(rule.kind) || (rule.kind === 'watch-slot' && command === 'exec')) return;
+    const serviceRule = { name: rule.name, problem: describeRule(service, rule, command), cure: rule.cure };
+    // An ignored command does not fail.
+    const kind = isEnforced(rule) && rule.kind !== 'ignored' ? 'service' : 'service-note';
+    this.findings.add({ kind, command: reportedName(command), keys: [], serviceRule });
+  }
+
+  /** Every command and pipeline reaches all keys of a service with one shard. */
+  private get hasSeveralNodes(): boolean {
+    return this.node.service?.service.isSingleShard !== true;
+  }
 
   /** The commands inside a transaction or script arrive before the EXEC or EVAL itself. */
   afterCommand(request: Request, client: Client): void {
@@ -65,6 +85,7 @@ export class Inspector {
     if (UNSUPPORTED.test(name) || isStandaloneScript) this.report('unsupported', request, keys);
     if (this.namesMissingDatabase(name, request)) this.report('database', request, keys);
     if (name === 'sort' || name === 'sort_ro') this.inspectSort(request);
+    if (!this.hasSeveralNodes) return;
     if (reachesOneNode(name, request)) this.report('one-node', request, keys);
     if (name === 'json.mget') {
       // JSON.MGET is routed by its first key, and returns null for the keys of other nodes.
@@ -108,7 +129,7 @@ export class Inspector {
   private followPipeline(request: Request, client: Client, keys: readonly Key[]): void {
     const key = spansSlots(keys) ? undefined : keys[0]; // such a command is already an error
     const occurrence = this.pipelines.follow(client, request, reportedName(this.nameOf(request)), key);
-    if (occurrence !== null) this.findings.add(occurrence);
+    if (occurrence !== null && this.hasSeveralNodes) this.findings.add(occurrence);
   }
 
   /** Returns the keys of the request. Those of EXEC are the watched and the queued keys. */

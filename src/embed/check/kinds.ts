@@ -32,6 +32,16 @@ export const KINDS = {
     problem: 'A cluster refuses SWAPDB, REPLICAOF, FAILOVER and scripts with the no-cluster flag.',
     advice: ['standalone'],
   },
+  service: {
+    severity: 'error',
+    problem: 'The managed service refuses the command.',
+    advice: [],
+  },
+  'service-note': {
+    severity: 'note',
+    problem: 'The managed service may refuse the command.',
+    advice: [],
+  },
   'one-node': {
     severity: 'note',
     problem: 'The command reaches only one node of a cluster.',
@@ -58,6 +68,12 @@ export interface Key {
   readonly slot: number | null;
 }
 
+export interface ServiceRule {
+  readonly name: string;
+  readonly problem: string;
+  readonly cure: string;
+}
+
 /** One occurrence of a finding. It has no argument other than keys and a script, so a report has no values. */
 export interface Occurrence {
   readonly kind: Kind;
@@ -70,6 +86,8 @@ export interface Occurrence {
   readonly script?: { readonly name: string; readonly code?: Buffer } | null;
   /** Keys that do not route the command, such as a script's undeclared keys. They need the same tag. */
   readonly usedKeys?: readonly Key[];
+  /** The broken rule of a managed service. Its texts replace those of the kind. */
+  readonly serviceRule?: ServiceRule;
 }
 
 /** EVALSHA is reported as EVAL, because clients choose between them by the state of the script cache. */

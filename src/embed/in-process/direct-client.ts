@@ -66,6 +66,7 @@ export class DirectClient implements Connection {
     this.raw = raw;
     this.local = `127.0.0.1:${node.config.port || node.config.tlsPort}`;
     this.client = isAdmin && node.acceptUndisturbed ? node.acceptUndisturbed(this) : node.accept(this);
+    if (this.client !== null) this.client.isOwn = true;
     const { users, aclContext } = node.access;
     const mayRunAll = isAdmin || !users.default.enabled;
     this.client?.setUser(mayRunAll ? User.unrestricted('default', aclContext) : users.default, true);

@@ -257,13 +257,18 @@ export class DisturbedNode extends Node {
     this.drops = faults.filter(({ drop }) => drop !== undefined);
     for (const command of this.table.commands) {
       const own = faults.filter((fault) => fault.drop === undefined && appliesTo(fault, command));
-      const run = own.length === 0 ? command.run : this.disturbedHandler(command, own);
+      const run = own.length === 0 ? this.handlerOf(command) : this.disturbedHandler(command, own);
       this.table.handlers[command.id] = this.hasOutage && !DURING_OUTAGE.test(command.name) ? disconnecting(run) : run;
     }
   }
 
+  private handlerOf(command: Command<Handler>): Handler {
+    return this.service?.handlerOf(command) ?? command.run;
+  }
+
   /** Commands from scripts, the AOF or the primary have no `DelayedConnection`, so faults do not apply to them. */
   private disturbedHandler(command: Command<Handler>, faults: readonly Fault[]): Handler {
+    const run = this.handlerOf(command);
     const isExec = command.name === 'exec';
     // `refusesInMulti` has counted the commands of a transaction, and a suspended EXEC was counted when it began.
     const uncounted = faults.filter(({ isRefusal }) => !isRefusal && !isExec);
@@ -271,9 +276,9 @@ export class DisturbedNode extends Node {
       const { link, inExec, transaction } = session as Client;
       const candidates = inExec || (transaction !== null && !isExec) ? uncounted : faults;
       const fault = link instanceof DelayedConnection ? this.takeFault(candidates, command, request) : undefined;
-      if (fault === undefined) return command.run(request, reply, db, session);
+      if (fault === undefined) return run(request, reply, db, session);
       if (fault.delayMs) linkOf(session as Client).delay(fault.delayMs);
-      if (fault.error === undefined) return command.run(request, reply, db, session);
+      if (fault.error === undefined) return run(request, reply, db, session);
       reply.error(fault.error);
       if (isExec) session.discardTransaction();
     };

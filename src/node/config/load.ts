@@ -10,6 +10,7 @@
  * first error. The error report matches Redis, followed by a hint if the cause can be guessed.
  */
 import type { Profile } from '../../base/profiles.js';
+import { settingsOf } from '../../base/services/table.js';
 import { byteString, decodeText } from '../../base/text.js';
 import { trim } from '../../base/quoting.js';
 import { Declarations } from './user-lines.js';
@@ -72,10 +73,20 @@ export class ConfigLoader {
     const failure =
       this.loadPart(file, withStandardInput, options) ?? (shorthands ? this.loadShorthands(shorthands) : null);
     this.config.applyModuleArguments();
+    if (this.config.managedService !== 'none') this.applyServiceDefaults();
     // `compat` may be on any line, so the profile is known only now.
     for (const directive of this.loaded)
       if (!this.config.has(directive)) this.notes.push(this.config.describeForeign(directive));
     return failure;
+  }
+
+  private applyServiceDefaults(): void {
+    const given = new Set([...this.loaded].map(({ field }) => field));
+    for (const [name, value] of settingsOf(this.config.managedService)) {
+      const directive = this.config.find(name)!;
+      if (this.config.has(directive) && !given.has(directive.field))
+        this.config.set(directive, [value], { inFile: true, atStartup: true });
+    }
   }
 
   private loadShorthands(shorthands: Shorthands): LoadFailure | null {

@@ -15,6 +15,7 @@
  */
 import { RELEASE_NAMES } from '../../base/images.js';
 import { PROFILE_NAMES } from '../../base/profiles.js';
+import { SERVICE_VALUES } from '../../base/services/names.js';
 
 const INT_MIN = -2_147_483_648;
 const INT_MAX = 2_147_483_647;
@@ -38,6 +39,7 @@ const SAVE_MODES = ['sync', 'best-effort'] as const;
 const PER_CENT = [1, 99] as const;
 const PER_MILLE = [0, 1000] as const;
 
+const SERVICES = ['none', ...SERVICE_VALUES] as const;
 const RELEASES = ['none', ...RELEASE_NAMES] as const;
 const SUPERVISORS = ['upstart', 'systemd', 'auto', 'no'] as const;
 const LOG_LEVELS = ['debug', 'verbose', 'notice', 'warning'] as const;
@@ -155,6 +157,7 @@ export const DIRECTIVES = [
   // The process
   ['compat',                               'one of',            'redis-7.0',   PROFILE_NAMES, 'start extension', '',       'The server that this node behaves as.'],
   ['warn-newer-than',                      'one of',            'none',        RELEASES,     'start extension', '',        'Log the first use of each command or option that this release lacks.'],
+  ['managed-service',                      'one of',            'none',        SERVICES,     'start extension', '',        'Apply the restrictions and defaults of this service and engine version.'],
   ['daemonize',                            'yes/no',            'no',          null,         'start',       '',            'Run in the background.'],
   ['supervised',                           'one of',            'no',          SUPERVISORS,  'start',       '',            'Service manager to notify when the server is ready.'],
   ['pidfile',                              'text or none',      '',            null,         'start',       '',            'File to write the process ID to.'],

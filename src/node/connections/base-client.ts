@@ -70,6 +70,8 @@ export class BaseClient implements ConnectionSession, Recipient {
    * when a password is set later.
    */
   private hasAuthenticated = true;
+  /** True for a connection of the embedded API, which the rules of a managed service do not bind. */
+  isOwn = false;
   noEvict = false;
   replies: ConnectionSession['replies'] = 'on';
   libraryName = '';

@@ -43,6 +43,8 @@ const KINDS: readonly TopicKind[] = ['channel', 'pattern', 'shard'];
 export class PubSub implements PubSubApi {
   /** Called with the bytes that a shard message adds to the output of its subscribers. */
   onShardMessage: ((channel: string, bytes: number) => void) | null = null;
+  /** True if a channel and the shard channel of the same name get each other's messages. */
+  sharesChannels = false;
   private readonly indexes: Readonly<Record<TopicKind, SubscriptionIndex<BaseClient>>> = {
     channel: new SubscriptionIndex(),
     pattern: new SubscriptionIndex(),
@@ -130,6 +132,7 @@ export class PubSub implements PubSubApi {
   }
 
   publishToShard(request: Request): number {
+    if (this.sharesChannels) return this.publish(request);
     const receivers = this.indexes.shard.topicCount > 0 ? this.broadcastToShard(request.text(1), request.bytes(2)) : 0;
     this.owner.propagateMessage(request, 'shard');
     return receivers;
@@ -138,6 +141,7 @@ export class PubSub implements PubSubApi {
   /** Sends a message to the local subscribers and returns the number of recipients. */
   broadcast(channel: string, message: Uint8Array): number {
     let receivers = this.send(this.indexes.channel.subscribers(channel), ['message', channel, message]);
+    if (this.sharesChannels) receivers += this.broadcastToShard(channel, message);
     if (this.globs.size === 0) return receivers;
     const bytes = Buffer.from(channel, 'latin1');
     for (const [pattern, glob] of this.globs)
@@ -169,6 +173,7 @@ export class PubSub implements PubSubApi {
 
   /** True if any channel or pattern has a subscriber. */
   get hasSubscribers(): boolean {
+    if (this.sharesChannels) return this.totalTopicCount > 0;
     return this.globs.size > 0 || this.indexes.channel.topicCount > 0;
   }
 

@@ -135,6 +135,7 @@ export class PrimaryLink {
         else this.down(reason);
       },
     });
+    node.service?.markAsOwn(this.connection.link);
     this.throttle = new ReadThrottle(node.host, this.connection.link);
   }
 

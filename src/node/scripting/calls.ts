@@ -133,6 +133,8 @@ export class Calls {
     const flags = table.flags[id]!;
     const isMeantForClients = (flags & FLAG.NOSCRIPT) !== 0 && !this.node.server.debug.ignoresNoScript;
     if (isMeantForClients || id === this.migrateId) return ERRORS.NOT_FROM_SCRIPT;
+    const broken = this.node.service?.checkInScript(request, context) ?? null;
+    if (broken !== null) return broken;
     if (context.conditions.isStale && (flags & FLAG.STALE) === 0) return STALE;
     const denied = context.caller.isUnrestricted
       ? null

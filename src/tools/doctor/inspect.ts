@@ -42,6 +42,7 @@ export function inspectAll(from: readonly Endpoint[]): Promise<ServerReport[]> {
 async function inspect({ address, key }: Endpoint): Promise<ServerReport> {
   const opened = await open(address, key.tls);
   if (!(opened instanceof Connection)) return inaccessibleReport(address, opened);
+  opened.markAsOwn();
   try {
     return await examine(opened, key);
   } catch (error) {

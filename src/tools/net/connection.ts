@@ -8,6 +8,7 @@
  *   detach     ends the decoding; the caller then pulls bytes with `read`, for a replication stream or RESP3
  */
 import type { Timer } from '../../base/host.js';
+import { OWN_CONNECTION_MARK } from '../../base/services/own-connection.js';
 import type { Address } from '../../client/address.js';
 import { type Fields, parseInfo } from '../../client/info.js';
 import { encodeRequest } from '../../resp/encode-request.js';
@@ -23,6 +24,8 @@ export interface Login {
   readonly user?: string | null;
   readonly password: string | null;
   readonly tls: Tls | null;
+  /** True if the tool stands in for a user's client, such as redis-cli. See `markAsOwn`. */
+  readonly isUserClient?: boolean;
 }
 
 export interface Credentials extends Login {
@@ -92,6 +95,7 @@ export class Connection<Where extends ServerAddress = Address> {
   private timer: Timer | null = null;
   private heardAt = 0;
   private isUp = false;
+  private isMarkPending = false;
 
   private constructor(
     readonly address: Where,
@@ -145,10 +149,19 @@ export class Connection<Where extends ServerAddress = Address> {
     return Connection.reach(address, login?.tls ?? null, {
       ...options,
       async prepare(connection) {
+        if (!login?.isUserClient) connection.markAsOwn();
         if (auth !== null) await connection.call('AUTH', ...auth);
         await options.prepare?.(connection);
       },
     });
+  }
+
+  /**
+   * Exempts the connection from the rules of a managed service that a sextet node imitates. It must precede the first
+   * request. A server on another machine is most likely a real one, perhaps behind a strict proxy, and gets no mark.
+   */
+  markAsOwn(): void {
+    this.isMarkPending = this.transport.isLocal?.() === true;
   }
 
   /** Sets or changes the option `silenceMs`. */
@@ -187,7 +200,7 @@ export class Connection<Where extends ServerAddress = Address> {
       if (this.exchanges.push({ bytes: bytes.length, count, spools, replies: [], resolve, reject }) === 1)
         this.heardAt = this.host.monotonicMs();
       if (this.timer === null && Number.isFinite(this.silenceMs)) this.watchSilence();
-      this.transport.write(bytes);
+      this.write(bytes);
     });
   }
 
@@ -229,8 +242,10 @@ export class Connection<Where extends ServerAddress = Address> {
 
   /** Sends bytes that have no pending request. `onWritten` is also called if the connection is lost. */
   write(bytes: Uint8Array, onWritten?: () => void): void {
-    if (this.lost === null) this.transport.write(bytes, onWritten);
-    else onWritten?.();
+    if (this.lost !== null) return onWritten?.();
+    const output = this.isMarkPending ? Buffer.concat([Buffer.from(OWN_CONNECTION_MARK), bytes]) : bytes;
+    this.isMarkPending = false;
+    this.transport.write(output, onWritten);
   }
 
   /** Stops the delivery of messages, so that the server holds them. */

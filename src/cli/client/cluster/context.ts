@@ -62,7 +62,7 @@ export class Context {
     this.options = settings.options;
     this.program = settings.program;
     this.terminal = settings.terminal;
-    this.credentials = settings.credentials;
+    this.credentials = { ...settings.credentials, isUserClient: true };
   }
 
   get assumesYes(): boolean {
