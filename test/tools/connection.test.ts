@@ -3,6 +3,7 @@ import { once } from 'node:events';
 import { createServer } from 'node:net';
 import { afterEach, expect, onTestFinished, test } from 'vitest';
 import { OWN_CONNECTION_MARK } from '../../src/base/services/own-connection.js';
+import { type ClientHost, REAL_HOST } from '../../src/tools/net/client-host.js';
 import { Connection } from '../../src/tools/net/connection.js';
 import { ReplyError } from '../../src/resp/reply-reader.js';
 import { ReplyDecoder } from '../../src/tools/net/reply-decoder.js';
@@ -98,4 +99,13 @@ test.each([
   const opening = Connection.open({ host: '127.0.0.1', port: server.address().port }, login, options);
   await expect(opening).rejects.toThrow(/no reply for 0.2 seconds|timed out/);
   await closed;
+});
+
+test('a server on another machine gets no mark', async () => {
+  const requests: string[] = [];
+  const address = await serve((request) => (requests.push(request) > 0 ? '+PONG\r\n' : null));
+  const dial: ClientHost['dial'] = (...args) => ({ ...REAL_HOST.dial(...args), isLocal: () => false });
+  const connection = await Connection.open(address, null, { host: { ...REAL_HOST, dial } });
+  await connection.call('PING').finally(() => connection.close());
+  expect(requests).toEqual(['*1\r\n$4\r\nPING\r\n']);
 });
