@@ -21,8 +21,8 @@ export type Condition =
 /** What the service is like, whatever the client does. */
 export type Trait =
   | { readonly kind: 'module'; readonly module: LoadableModuleName }
-  | { readonly kind: 'settings' | 'info'; readonly values: Readonly<Record<string, string>> }
-  | { readonly kind: 'short-version' | 'shared-channels' | 'single-shard' };
+  | { readonly kind: 'settings' | 'single-shard' | 'info'; readonly values: Readonly<Record<string, string>> }
+  | { readonly kind: 'short-version' | 'shared-channels' };
 
 interface Row {
   /** Appears in the log, in the manual and in users' accept rules. */

@@ -143,7 +143,8 @@ const RULES: readonly Rule[] = [
     summary: 'has %s cursors above 2^63, and a scan with a rounded cursor may never end',
     ...observed('trieb-work/nextjs-turbo-redis-cache#97'),
     cure: 'Keep the cursor as a string. node-redis does so from version 5.' },
-  { name: 'topology', ...LIMIT, kind: 'single-shard',
+  // An automatic failover would move the primary to the port for reads.
+  { name: 'topology', ...LIMIT, kind: 'single-shard', values: { 'cluster-replica-no-failover': 'yes' },
     summary: 'always shows one primary with all slots, and one replica' },
   { name: 'replica-write', only: NODES, kind: 'error-reply', code: 'READONLY',
     summary: 'disconnects a client that writes to a replica', ...old('ParameterGroups.Redis', '2023'),
@@ -212,5 +213,7 @@ export function serviceOf(directive: string): Service {
 
 /** Returns the directives whose defaults the service changes. */
 export function settingsOf(directive: string): [name: string, value: string][] {
-  return serviceOf(directive).rules.flatMap((rule) => (rule.kind === 'settings' ? Object.entries(rule.values) : []));
+  return serviceOf(directive).rules.flatMap((rule) =>
+    rule.kind === 'settings' || rule.kind === 'single-shard' ? Object.entries(rule.values) : [],
+  );
 }

@@ -256,6 +256,7 @@ test.each([
 test("the service's settings are defaults, and the configuration wins", () => {
   const { config } = start(SERVERLESS).server.node;
   expect([config.maxmemoryPolicy, config.clusterRequireFullCoverage]).toEqual(['volatile-lru', false]);
+  expect(config.clusterReplicaNoFailover).toBe(true);
   expect(start(NODES, 'maxmemory-policy noeviction').server.node.config.maxmemoryPolicy).toBe('noeviction');
   for (const directive of SERVICE_VALUES) {
     const { node } = new TestNode(`managed-service ${directive}`, `compat ${serviceOf(directive).compat}`);
