@@ -41,6 +41,21 @@ test('replication, slot moves, failovers and snapshots work without a hint', asy
   await expect(clientOf(cluster.nodes[0]!).config('GET', 'port')).rejects.toThrow("unknown command 'config'");
 });
 
+test('nodes that announce a host name have it in place of the IP address in CLUSTER NODES', async () => {
+  const { options } = imitating('elasticache:9.1');
+  const names = { 'cluster-announce-hostname': 'localhost', 'cluster-preferred-endpoint-type': 'hostname' };
+  const config = { ...options.config, ...names };
+  const cluster = closing(await startCluster({ ...options, config, primaries: 1, replicas: 1 }));
+  const client = clientOf(cluster.nodes[0]!);
+  const addressesIn = (lines: unknown) =>
+    String(lines)
+      .match(/\S+@\S+/g)!
+      .sort();
+  const expected = cluster.nodes.map(({ port }) => `localhost:${port}@1122`);
+  expect(addressesIn(await client.cluster('NODES'))).toEqual([...expected].sort());
+  expect(addressesIn(await client.cluster('REPLICAS', await client.cluster('MYID')))).toEqual([expected[1]]);
+});
+
 test('both nodes of a Serverless cluster show one constant view, also while the replica is down', async () => {
   const { hints, options } = imitating(SERVERLESS);
   const cluster = closing(await startCluster({ ...options, primaries: 1, replicas: 1, data: { a: '1' } }));

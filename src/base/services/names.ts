@@ -5,9 +5,14 @@ export const ENGINE_VERSIONS = ['6.2', '7.0', '7.1', '7.2', '8.0', '8.1', '8.2',
 export type ServiceName = (typeof SERVICE_NAMES)[number];
 export type EngineVersion = (typeof ENGINE_VERSIONS)[number];
 
+/** The engine versions of a service, oldest first. */
+export function engineVersionsOf(name: ServiceName): EngineVersion[] {
+  return ENGINE_VERSIONS.slice(ENGINE_VERSIONS.indexOf(name === 'elasticache' ? '6.2' : '7.1'));
+}
+
 /** The values of the directive `managed-service`. */
 export const SERVICE_VALUES: readonly string[] = SERVICE_NAMES.flatMap((name) =>
-  ENGINE_VERSIONS.map((version) => `${name}:${version}`),
+  engineVersionsOf(name).map((version) => `${name}:${version}`),
 );
 
 export function isServiceName(name: string): name is ServiceName {

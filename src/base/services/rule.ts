@@ -22,7 +22,8 @@ export type Condition =
 export type Trait =
   | { readonly kind: 'module'; readonly module: LoadableModuleName }
   | { readonly kind: 'settings' | 'single-shard' | 'info'; readonly values: Readonly<Record<string, string>> }
-  | { readonly kind: 'short-version' | 'shared-channels' };
+  | { readonly kind: 'short-version' | 'shared-channels' }
+  | { readonly kind: 'named-nodes'; readonly busPort: number };
 
 interface Row {
   /** Appears in the log, in the manual and in users' accept rules. */

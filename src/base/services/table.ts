@@ -6,15 +6,15 @@
  */
 import { ERRORS } from '../errors.js';
 import type { ProfileName } from '../profiles.js';
-import { ENGINE_VERSIONS, type EngineVersion, type ServiceName } from './names.js';
+import { type EngineVersion, engineVersionsOf, type ServiceName } from './names.js';
 import type { Rule, Service } from './rule.js';
 
 const NODES = 'elasticache';
 const SERVERLESS = 'elasticache-serverless';
 
 const SERVICES = {
-  [NODES]: { title: 'ElastiCache', hasRedisErrors: true, firstVersion: '6.2' },
-  [SERVERLESS]: { title: 'ElastiCache Serverless', hasRedisErrors: false, firstVersion: '7.1' },
+  [NODES]: { title: 'ElastiCache', hasRedisErrors: true },
+  [SERVERLESS]: { title: 'ElastiCache Serverless', hasRedisErrors: false },
 } as const;
 
 /** Up to 7.1 the engine is Redis, whose 7.1 has the commands of 7.0. From 7.2 on it is Valkey. */
@@ -146,6 +146,8 @@ const RULES: readonly Rule[] = [
   // An automatic failover would move the primary to the port for reads.
   { name: 'topology', ...LIMIT, kind: 'single-shard', values: { 'cluster-replica-no-failover': 'yes' },
     summary: 'always shows one primary with all slots, and one replica' },
+  { name: 'node-names', only: NODES, kind: 'named-nodes', busPort: 1122,
+    summary: 'has host names in CLUSTER NODES, with TLS', ...observed("users' logs") },
   { name: 'replica-write', only: NODES, kind: 'error-reply', code: 'READONLY',
     summary: 'disconnects a client that writes to a replica', ...old('ParameterGroups.Redis', '2023'),
     cure: 'Reconnect to the primary after READONLY.' },
@@ -187,7 +189,7 @@ export function allRules(): readonly Rule[] {
 
 /** The engine versions of a service, oldest first. */
 export function versionsOf(name: ServiceName): EngineVersion[] {
-  return ENGINE_VERSIONS.slice(ENGINE_VERSIONS.indexOf(SERVICES[name].firstVersion));
+  return engineVersionsOf(name);
 }
 
 /** A partial version is the newest of its series. Returns null if the service has no such engine. */

@@ -21,6 +21,8 @@ const CURSOR_BASE = 0x80d4n << 48n;
 const CURSOR_STEP = 8192n;
 const LARGE_CURSOR = /^\d{19,20}$/;
 
+const NODE_LISTS = ['cluster|nodes', 'cluster|replicas', 'cluster|slaves'];
+
 /** Returns the handlers by the names of their commands. */
 export function replacementsOf(node: Node, reporter: Reporter): Map<string, Handler> {
   const { service } = reporter;
@@ -31,6 +33,8 @@ export function replacementsOf(node: Node, reporter: Reporter): Map<string, Hand
     ...(service.isSingleShard ? singleShardHandlers(node) : []),
   ]);
   for (const rule of service.rules) {
+    if (rule.kind === 'named-nodes')
+      for (const name of NODE_LISTS) handlers.set(name, withHostnames(commandNamed(name).run, rule.busPort));
     if (rule.kind !== 'ignored' && rule.kind !== 'rounded-cursor') continue;
     for (const command of rule.commands?.map(commandNamed) ?? []) {
       const wrap = rule.kind === 'ignored' ? ignoring : withLargeCursors;
@@ -76,6 +80,22 @@ function helloHandler(node: Node, service: Service, run: Handler): Handler {
     const mark = reply.mark();
     run(request, reply, db, session);
     editReply(reply, mark, edit);
+  };
+}
+
+/** A client that reads the nodes' IP addresses from these replies would fail the check of the certificate. */
+function withHostnames(run: Handler, busPort: number): Handler {
+  return (request, reply, db, session) => {
+    const mark = reply.mark();
+    run(request, reply, db, session);
+    if (session.node.clusterApi?.preferredEndpoint !== 'hostname') return;
+    const text = reply.takeFrom(mark).toString('latin1');
+    reply.raw(
+      text.replace(/^([$=])\d+\r\n([^\r]*)/gm, (_, type, lines) => {
+        const named = lines.replace(/ \S*:(\d+)@\d+,([^\s,]+)\S*/g, ` $2:$1@${busPort}`);
+        return `${type}${named.length}\r\n${named}`;
+      }),
+    );
   };
 }
 
