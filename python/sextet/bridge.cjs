@@ -15,7 +15,7 @@ const MAX_LOG_LINES = 200;
 let log = [];
 /** The advice for commands that another profile or a module has. */
 const hints = new Set();
-/** The warnings about commands that the image of `like` lacks. */
+/** The warnings about commands that the image of `like` lacks, or that its service restricts. */
 const newerCommands = [];
 /** The servers, clusters, snapshots and searches that Python refers to. */
 const objects = new Map();
@@ -25,7 +25,8 @@ let lastRef = 0;
 function onLog({ port, level, message }) {
   if (log.push(`${port} ${level}: ${message}`) > MAX_LOG_LINES) log.shift();
   if (/'(compat|loadmodule) /.test(message)) hints.add(message);
-  if (message.includes('. It runs here, but would fail on ')) newerCommands.push(message);
+  if (message.includes('. It runs here, but would fail on ') || sextet.isServiceHint(message))
+    newerCommands.push(message);
 }
 
 // Nobody reads this process's stderr, so a relay's advice goes into the log that a failed test shows.

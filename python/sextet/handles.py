@@ -60,7 +60,7 @@ class Handle:
         return self._bridge.call(None, "environmentOf", self._ref)
 
     @property
-    def ssl_options(self) -> dict[str, str]:
+    def ssl_options(self) -> dict[str, Any]:
         """With the `tls` option, the arguments that make redis-py trust the certificate."""
         tls = self._call("tls")
         return {"ssl_ca_data": tls["ca"]} if tls else {}
@@ -246,6 +246,12 @@ class Cluster(Handle):
     def _client_options(self, node_class: type) -> dict[str, Any]:
         nodes = [node_class(**address) for address in self._call("addresses")]
         return {"startup_nodes": nodes, "password": self._call("password"), **self._ssl()}
+
+    @property
+    def ssl_options(self) -> dict[str, Any]:
+        """RedisCluster turns localhost into an IP address, which the certificate of a managed service lacks."""
+        is_named = self._call("addresses")[0]["host"] == "localhost"
+        return {**super().ssl_options, **({"ssl_check_hostname": False} if is_named else {})}
 
     def primary_of(self, key: str | bytes) -> Server:
         return Server(self._bridge, self._call("primaryOf", key))

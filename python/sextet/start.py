@@ -66,7 +66,7 @@ def _warn_once(messages: list[str]) -> None:
 
 
 def report_newer_commands(bridge: Bridge) -> None:
-    """Warns of the commands that have run although the image of `like` lacks them."""
+    """Warns of the commands that the image of `like` lacks, or that its service restricts."""
     with contextlib.suppress(SextetError):  # if the process has exited, close() reports it
         _warn_once(bridge.call(None, "takeNewerCommands"))
 

@@ -6,6 +6,7 @@ import subprocess
 import sys
 
 import pytest
+import redis
 
 import pytest_sextet
 import sextet
@@ -78,3 +79,11 @@ def test_replies_are_not_translated_and_durations_are_seconds(sextet_server):
 
 def test_the_plugin_exports_the_api():
     assert all(getattr(pytest_sextet, name) is getattr(sextet, name) for name in sextet.__all__)
+
+
+def test_a_managed_service_refuses_and_warns_and_its_cluster_client_trusts_the_certificate():
+    warns = pytest.warns(sextet.SextetWarning, match="refuses KEYS")
+    with warns, sextet.start_cluster(like="elasticache-serverless", tls=True) as cluster, cluster.client() as client:
+        assert client.set("a", 1)
+        with pytest.raises(redis.ResponseError, match="unknown command 'keys'"):
+            client.keys()

@@ -2,7 +2,7 @@
  * `sextet exec`: runs a command with a temporary server or cluster. The servers run in this process with their files in
  * memory, so nothing is left behind even if the process is killed. For `--dir`, see exec/development.ts.
  */
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { withSettings } from '../tools/up/redis-conf.js';
@@ -65,6 +65,9 @@ async function runExec(given: ExecOptions, terminal: Terminal, root: string): Pr
     const caFile = tlsDir && join(tlsDir, 'ca.crt');
     if (caFile) writeFileSync(caFile, [...authorities].join('\n'));
     const variables = execVariables(deployments, plans, caFile);
+    // A service's certificate is publicly trusted, so production code names no CA.
+    if (caFile && plans.some((plan) => plan.options.like?.service))
+      variables.NODE_EXTRA_CA_CERTS = writeExtraAuthorities(`${caFile}.node`, authorities, terminal);
     if (options.explore)
       return await exploreProgram(deployments[0]!, options, childEnvironment(variables), terminal, root);
     const code = await runChild(program, args, variables, terminal);
@@ -74,6 +77,19 @@ async function runExec(given: ExecOptions, terminal: Terminal, root: string): Pr
     if (tlsDir) rmSync(tlsDir, { recursive: true, force: true });
     await closeAll(deployments);
   }
+}
+
+/** Node.js reads only one file of additional CAs, so the new one includes the user's. Returns `path`. */
+function writeExtraAuthorities(path: string, authorities: Iterable<string>, terminal: Terminal): string {
+  const inherited = process.env.NODE_EXTRA_CA_CERTS;
+  const texts = [...authorities];
+  try {
+    if (inherited) texts.push(readFileSync(inherited, 'utf8'));
+  } catch (error) {
+    terminal.printError(`sextet: Ignoring NODE_EXTRA_CA_CERTS: ${(error as Error).message}`); // as Node.js does
+  }
+  writeFileSync(path, texts.join('\n'));
+  return path;
 }
 
 /** The search and the check watch one deployment, so a test that used another would pass unchecked. */

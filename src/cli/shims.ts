@@ -36,7 +36,7 @@ async function runShims(
   root: string,
 ): Promise<number> {
   if (args.length !== 1 || !args[0]) throw new UsageError('expected one directory');
-  if (like?.rest)
+  if (like?.rest || like?.service)
     throw new UsageError(`${like.name} has no programs. Use "${terminal.program} up --like ${like.name}".`);
   const dir = resolve(args[0]);
   if (dir.includes(delimiter) || /\p{Cc}/u.test(dir))

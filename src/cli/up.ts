@@ -22,7 +22,7 @@ import type { Progress } from '../tools/up/manager.js';
 import { PRIMARIES_FOR_FAILOVER } from '../tools/plan.js';
 import { DEFAULT_PORT, DEFAULT_STANDALONE_PORT, LOCALHOST } from '../tools/up/ports.js';
 import { membersThatLeft } from '../tools/up/recovery/nodes-conf.js';
-import { inQuotes, NO_MODULES, NO_RELEASE, type Setting } from '../tools/up/redis-conf.js';
+import { inQuotes, NO_MODULES, NO_RELEASE, NO_SERVICE, type Setting } from '../tools/up/redis-conf.js';
 import type { DirectoryClaim } from '../tools/running/directory-claim.js';
 import { killOrphans, orphansOf } from '../tools/running/orphans.js';
 import { claimOrDelegate, restartDetachedNodes } from '../tools/running/restart.js';
@@ -46,8 +46,8 @@ import { connectionExamples } from './cluster/connection-examples.js';
 import { currentShell, formatCommand } from './cluster/shell-command.js';
 import { clusterTable } from './cluster/cluster-table.js';
 import { FILE_NAME } from './deployment/file.js';
-import { applyLike, type LikeSettings } from './deployment/like.js';
-import { checkDeployment, DEPLOYMENT_OPTIONS, type Kind, kindOf, shapeOf } from './deployment/options.js';
+import { applyLike, type LikeSettings, serviceIn } from './deployment/like.js';
+import { checkDeployment, DEPLOYMENT_OPTIONS, type Kind, kindOf, shapeOf, SINGLE_SHARD } from './deployment/options.js';
 import { type Removal, withRemoval } from './deployment/removed-keys.js';
 import { type Deployment, deploymentsOf, located, noDeploymentArgs, selectionOf } from './deployment/selection.js';
 import { applyProxyOptions, stopLocalProxy } from './proxy/local.js';
@@ -172,6 +172,11 @@ function layoutOf(options: Job['options'], name: string | null, dir: ClusterDire
     const advice = name === null ? 'use another --dir' : `run "sextet down --delete ${name}", which deletes its data`;
     throw new UserError(`${dir.displayPath} contains ${problem}, or ${advice}`);
   };
+  const service = options.like?.service;
+  const size = kind === 'cluster' ? SINGLE_SHARD.nodes : 1;
+  const isOneShard = servers.length === size && before.replicas === size - 1;
+  if (service && (kind === 'sentinel' || (service.isSingleShard && !isOneShard)))
+    refuse(`${TITLES[kind]} in a shape that ${service.title} does not have. Omit --like`);
   if (wanted !== kind && (wanted === 'cluster' || name !== null)) refuse(`${TITLES[kind]}. Keep that mode`);
   // `startCluster` explains a conflict.
   if ((wanted ?? kind) !== kind || (kind !== 'cluster' && nodes !== null)) return { nodes, replicas, ports };
@@ -345,9 +350,9 @@ function settingsOf(options: UpOptions & LikeSettings): readonly Setting[] {
   const { password } = options;
   const modules = options.modules.map((module): Setting => ['loadmodule', moduleFile(module)]);
   if (options.like !== null) modules.unshift(NO_MODULES); // the directory may have those of another image
-  const compat: Setting[] =
-    options.compat === null ? [] : [['compat', options.compat], NO_RELEASE, ...(options.likeSettings ?? [])];
-  const settings = [...exposureSettings(options), ...compat, ...modules, ...options.settings];
+  const compat: Setting[] = options.compat === null ? [] : [['compat', options.compat], NO_RELEASE];
+  const like = options.likeSettings ? [NO_SERVICE, ...options.likeSettings] : [];
+  const settings = [...exposureSettings(options), ...compat, ...like, ...modules, ...options.settings];
   return password === null ? settings : [...settings, ['requirepass', inQuotes(password)]];
 }
 
@@ -445,10 +450,13 @@ function printCluster({ name, cluster, tookMs }: Started, terminal: Terminal, cw
   );
   terminal.print(`\n${examples.join('\n')}`);
   terminal.print(`\n  Data and logs are in ${cluster.dir.displayPath}.`);
+  const service = serviceIn(cluster.dir);
+  if (service !== null)
+    terminal.print(`  Clients get the restrictions of ${service.title}. The logs explain each refusal.`);
   if (cluster.dir.isDurable) {
     terminal.print('  Durability is quorum (experimental): a write is acknowledged when all in-sync replicas have it.');
     if (members.length === 2) terminal.printError('With two nodes, one failure leaves no majority.');
-  } else if (!standalone && primaries < PRIMARIES_FOR_FAILOVER) {
+  } else if (!standalone && !service?.isSingleShard && primaries < PRIMARIES_FOR_FAILOVER) {
     terminal.printError(
       `Automatic failover needs at least ${PRIMARIES_FOR_FAILOVER} primaries: with fewer, one failure leaves no majority.`,
     );

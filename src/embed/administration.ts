@@ -19,6 +19,7 @@ import { type AdministeredCluster, downError, withAdminHost } from './admin-host
 import { CallQueue } from './calls.js';
 import type { TestClusterNode } from './cluster-node.js';
 import { SextetError } from './error.js';
+import { HOST } from './ports.js';
 import type { ErrorCode } from './public.js';
 
 const ERROR_CODES: Readonly<Record<FailureCode, ErrorCode>> = {
@@ -168,8 +169,8 @@ function entryOf(nodes: readonly TestClusterNode[], { changed, preferred }: Role
   return entry;
 }
 
-function endpointOf({ host, port, adminPassword }: TestClusterNode, clientHost: ClientHost): Endpoint {
-  return { address: { host, port }, key: { user: null, password: adminPassword, tls: null }, host: clientHost };
+function endpointOf({ port, adminPassword }: TestClusterNode, clientHost: ClientHost): Endpoint {
+  return { address: { host: HOST, port }, key: { user: null, password: adminPassword, tls: null }, host: clientHost };
 }
 
 /** MIGRATE logs in to a node as its replicas do, or else with its password. */

@@ -1,19 +1,23 @@
 /**
  * The certificate files for the `tls` option.
  *
- * With `tls: true`, all servers of a process share one generated certificate, so that the nodes of a cluster trust each
- * other. A server reads certificates only from files, so they are in a temporary directory while any server uses them.
+ * With `tls: true`, all servers of a process share one generated CA, so that the nodes of a cluster trust each other.
+ * A server reads certificates only from files, so they are in a temporary directory while any server uses them.
  */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { realWallMs } from '../server/real-timers.js';
 import { certify, makeAuthority } from '../tools/tls/certificates.js';
+import { HOST_NAME } from '../tools/tls/host-name.js';
 import { readInputFile } from './input-files.js';
+import { HOST } from './ports.js';
 import type { TlsFiles } from './public.js';
 
 const VALID_DAYS = 365;
-const NAMES = ['cert', 'key', 'ca'] as const;
+
+/** The `named` certificate has no IP address. */
+type Generated = Readonly<Record<'ca' | 'cert' | 'key' | 'named-cert' | 'named-key', string>>;
 
 export interface Certificates {
   /** Absolute paths. */
@@ -24,11 +28,11 @@ export interface Certificates {
 }
 
 /** The PEM text of each generated file. It outlives the directory, so that a restarted server keeps its identity. */
-let generated: TlsFiles | null = null;
+let generated: Generated | null = null;
 let directory = '';
 let users = 0;
 
-export function acquireCertificates(option: true | TlsFiles): Certificates {
+export function acquireCertificates(option: true | TlsFiles, host: string = HOST): Certificates {
   if (option !== true) {
     const files = { cert: resolve(option.cert), key: resolve(option.key), ca: resolve(option.ca) };
     return { files, ca: readInputFile(files.ca, 'tls.ca').toString(), release: () => {} };
@@ -38,16 +42,19 @@ export function acquireCertificates(option: true | TlsFiles): Certificates {
   if (users === 0) {
     directory = mkdtempSync(join(tmpdir(), 'sextet-tls-'));
     process.once('exit', removeDirectory);
-    for (const name of NAMES) writeFileSync(pathOf(name), generated[name], { mode: 0o600 });
+    for (const [name, pem] of Object.entries(generated)) writeFileSync(pathOf(name), pem, { mode: 0o600 });
   }
   users++;
-  return { files: { cert: pathOf('cert'), key: pathOf('key'), ca: pathOf('ca') }, ca: generated.ca, release };
+  const prefix = host === HOST_NAME ? 'named-' : '';
+  const files = { cert: pathOf(`${prefix}cert`), key: pathOf(`${prefix}key`), ca: pathOf('ca') };
+  return { files, ca: generated.ca, release };
 }
 
-function generate(): TlsFiles {
+function generate(): Generated {
   const authority = makeAuthority('sextet test CA', realWallMs(), VALID_DAYS);
-  const { certificate, key } = certify(authority, 'sextet', ['localhost', '127.0.0.1'], realWallMs(), VALID_DAYS);
-  return { cert: certificate, key, ca: authority.certificate };
+  const { certificate, key } = certify(authority, 'sextet', [HOST_NAME, HOST], realWallMs(), VALID_DAYS);
+  const named = certify(authority, 'sextet', [HOST_NAME], realWallMs(), VALID_DAYS);
+  return { ca: authority.certificate, cert: certificate, key, 'named-cert': named.certificate, 'named-key': named.key };
 }
 
 function release(): void {

@@ -10,6 +10,7 @@ import { formatNodesConf, nodeWithoutLine } from '../gossip/nodes-conf.js';
 import { formatRanges, type SlotRange } from '../slots/slot-set.js';
 import type { Transport, TransportEvents } from '../tools/net/client-host.js';
 import type { SlotClaimer } from './event-poller.js';
+import { HOST } from './ports.js';
 import type { TestServer } from './server.js';
 
 /** The interface that `TestCluster` requires of its nodes. */
@@ -74,7 +75,8 @@ export function nodesConfOf(myself: TestClusterNode, layout: readonly Placement[
   const saved = ({ node, primaryId, slots }: Placement): SavedNode => ({
     ...nodeWithoutLine(node.id),
     myself: node === myself,
-    address: { ip: node.host, port: node.port, busPort: node.busPort, plainPort: 0 },
+    address: { ip: HOST, port: node.port, busPort: node.busPort, plainPort: 0 },
+    ...(node.host !== HOST && { hostname: node.host }),
     role: primaryId === null ? 'primary' : 'replica',
     primaryId,
     configEpoch: primaryIds.indexOf(primaryId ?? node.id) + 1,

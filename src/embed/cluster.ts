@@ -27,7 +27,8 @@ import { bufferReply, decodeReply } from './decode-reply.js';
 import { SextetError } from './error.js';
 import { INSPECT, summary } from './inspect.js';
 import { EventPoller } from './event-poller.js';
-import { ADD_NODE_RULES, commonOptionsOf, restOptionsOf, WAIT_RULES } from './options.js';
+import { serviceOf } from './like.js';
+import { ADD_NODE_RULES, commonOptionsOf, hostOf, restOptionsOf, shapeOf, WAIT_RULES } from './options.js';
 import { freePorts, requireUnshared } from './ports.js';
 import { EmbeddedProxy } from './proxy.js';
 import type * as api from './public.js';
@@ -105,7 +106,8 @@ export abstract class TestCluster<N extends TestClusterNode = TestClusterNode> i
 
   /** Starts the cluster. Retries with different ports if another process takes one of them before the node binds it. */
   async start(): Promise<void> {
-    const { primaries = 3, replicas = 0, port = 0, ports, rdb, proxy = false } = this.options;
+    const { port = 0, ports, rdb, proxy = false } = this.options;
+    const { primaries, replicas } = shapeOf(this.options);
     const nodes = Array.from({ length: primaries * (1 + replicas) }, () => this.newNode());
     const layout = nodes.map((node, i) => ({
       node,
@@ -130,6 +132,7 @@ export abstract class TestCluster<N extends TestClusterNode = TestClusterNode> i
     this.runningProxy = new EmbeddedProxy(
       {
         addresses,
+        host: hostOf(this.options),
         password,
         certificates: this.nodes[0]?.certificates?.files,
         port: typeof proxy === 'object' ? proxy.port : undefined,
@@ -306,6 +309,18 @@ export abstract class TestCluster<N extends TestClusterNode = TestClusterNode> i
     );
   }
 
+  private changeLayout<T>(work: () => Promise<T>): Promise<T> {
+    return this.change(() => {
+      if (!this.hasFixedLayout) return work();
+      const problem = `The nodes and slots of ${serviceOf(this.options)?.title} never change for its clients`;
+      throw new SextetError('UNSUPPORTED', `${problem}. To imitate its failover, call dropConnections().`);
+    });
+  }
+
+  get hasFixedLayout(): boolean {
+    return serviceOf(this.options)?.isSingleShard === true;
+  }
+
   /** Adds the cause to a timeout, such as a partition, of which the administration code knows nothing. */
   private explained(operation: Promise<void>): Promise<void> {
     return operation.catch(async (error) => {
@@ -319,7 +334,7 @@ export abstract class TestCluster<N extends TestClusterNode = TestClusterNode> i
   }
 
   addNode(options: api.AddNodeOptions = {}): Promise<N> {
-    return this.change(async () => {
+    return this.changeLayout(async () => {
       checkOptions('addNode', options, ADD_NODE_RULES);
       const primary = options.replicaOf && requireActive(this.nodeInRole(options.replicaOf, 'primary', 'addNode'));
       await this.settle();
@@ -343,7 +358,7 @@ export abstract class TestCluster<N extends TestClusterNode = TestClusterNode> i
   }
 
   removeNode(given: api.ClusterNode): Promise<void> {
-    return this.change(async () => {
+    return this.changeLayout(async () => {
       const node = this.ownNode(given);
       await this.settle();
       if (!this.activePrimaries.some((each) => each !== node && each.slots.length > 0))
@@ -398,7 +413,7 @@ export abstract class TestCluster<N extends TestClusterNode = TestClusterNode> i
   }
 
   failover(given: api.ClusterNode): Promise<void> {
-    return this.change(async () => {
+    return this.changeLayout(async () => {
       const replica = requireActive(this.ownNode(given));
       if (replica.role === 'primary') return replica.write([['CLUSTER', 'FAILOVER']]); // rejects with the node's reason
       // A manual failover needs the primary. If that is down, an election may promote this replica or another one.
@@ -410,7 +425,7 @@ export abstract class TestCluster<N extends TestClusterNode = TestClusterNode> i
   }
 
   halfMoveSlot(key: Key, to: api.ClusterNode): Promise<void> {
-    return this.change(async () => {
+    return this.changeLayout(async () => {
       if (this.isDurable)
         throw new SextetError('UNSUPPORTED', "With durability: 'quorum', a slot moves in one step. Use moveSlot().");
       const [slot, target] = [slotOf(key), requireActive(this.nodeInRole(to, 'primary', 'halfMoveSlot'))];
@@ -423,7 +438,7 @@ export abstract class TestCluster<N extends TestClusterNode = TestClusterNode> i
   }
 
   moveSlot(key: Key, to: api.ClusterNode): Promise<void> {
-    return this.change(async () => {
+    return this.changeLayout(async () => {
       const [slot, target] = [slotOf(key), requireActive(this.nodeInRole(to, 'primary', 'moveSlot'))];
       const source = requireActive(this.primaryOf(key));
       if (source === target && !(await this.hasOpenSlots())) return;

@@ -1,17 +1,26 @@
 /** Resolves the options `like`, `compat` and `modules` of the APIs and the CLI. They must have been validated. */
 import { type Expansion, expandLike, findLike } from '../node/config/like.js';
 import { expandModules, parseModules } from '../base/modules.js';
+import { isServiceHint } from '../base/services/names.js';
+import type { Service } from '../base/services/rule.js';
 import type { CommonOptions, LogEntry } from './public.js';
 
-export { findLike, type Like, LIKE_NAMES } from '../node/config/like.js';
+export { describeNoSentinel, expectedLike, findLike, type Like } from '../node/config/like.js';
 
 export function resolveLike({ like, compat, modules: given, config = {} }: CommonOptions): Expansion {
   const modules = typeof given === 'string' ? parseModules(given) : given ? expandModules(given) : null;
-  if (like === undefined) return { compat: compat ?? null, modules: modules ?? [], note: null, olderRelease: null };
+  if (like === undefined)
+    return { compat: compat ?? null, modules: modules ?? [], note: null, olderRelease: null, service: null };
   const hasCompat = (compat ?? config.compat) !== undefined;
   const loadmodule = [config.loadmodule ?? []].flat().map(String);
   const chosen = expandLike(findLike(like)!, { hasCompat, modules, loadmodule });
   return { ...chosen, compat: compat ?? chosen.compat };
+}
+
+/** The nodes of a cluster and the servers of `exec` get the directive instead of `like`. */
+export function serviceOf({ like, config }: CommonOptions): Service | null {
+  const name = [config?.['managed-service'] ?? like].flat().at(-1);
+  return name === undefined ? null : (findLike(String(name))?.service ?? null);
 }
 
 const emitted = new Set<string>();
@@ -25,9 +34,9 @@ export function reportInexactLike(options: CommonOptions, port = 0): void {
   else warnOnce(note);
 }
 
-/** Emits a log message of `warn-newer-than` as a warning, for a server without `onLog`. */
-export function warnOfNewerCommand({ message }: LogEntry): void {
-  if (message.includes('. It runs here, but would fail on ')) warnOnce(message);
+/** Emits a log message of `warn-newer-than` or of a service's rule as a warning, for a server without `onLog`. */
+export function warnOfDifference({ message }: LogEntry): void {
+  if (message.includes('. It runs here, but would fail on ') || isServiceHint(message)) warnOnce(message);
 }
 
 export function warnOnce(message: string): void {

@@ -5,13 +5,15 @@
  */
 import { resolve } from 'node:path';
 import { DURABILITY_MODES, QUORUM_DIRECTIVES } from '../client/durability.js';
-import { findLike, LIKE_NAMES } from '../node/config/like.js';
+import { expectedLike, findLike, LIKE_NAMES } from '../node/config/like.js';
 import { MODULE_NAMES, moduleFile, parseModules } from '../base/modules.js';
 import { PROFILE_NAMES } from '../base/profiles.js';
 import { quote } from '../base/quoting.js';
+import { HOST_NAME, NAMED_NODES } from '../tools/tls/host-name.js';
 import { DATA } from './data.js';
 import { directiveText } from './input-files.js';
-import { resolveLike } from './like.js';
+import { resolveLike, serviceOf } from './like.js';
+import { HOST } from './ports.js';
 import type {
   AddNodeOptions,
   ClusterOptions,
@@ -144,13 +146,36 @@ export function checkClusterOptions(options: ClusterOptions): void {
     throw invalidOption(
       "Use the option 'durability' instead of the directive, because it changes how a cluster starts",
     );
-  const { port = 0, primaries = 3, replicas = 0 } = options;
+  checkSingleShard(options);
+  const { port = 0 } = options;
+  const { primaries, replicas } = shapeOf(options);
   const count = primaries * (1 + replicas);
   if (!PORT.accepts(port + count - 1))
     throw invalidOption(`The cluster needs ${count} ports from ${port}. Use a lower port.`);
   if (options.ports && port !== 0) throw invalidOption("startCluster() takes 'port' or 'ports', not both");
   checkPortCount(options.ports, count);
   if (typeof options.proxy === 'object') checkOptions('startCluster', options.proxy, { port: PORT });
+}
+
+export function shapeOf(options: ClusterOptions): { primaries: number; replicas: number } {
+  const { primaries = 3, replicas = 0 } = options;
+  return serviceOf(options)?.isSingleShard ? { primaries: 1, replicas: 1 } : { primaries, replicas };
+}
+
+function checkSingleShard(options: ClusterOptions): void {
+  const service = serviceOf(options);
+  if (!service?.isSingleShard) return;
+  const { primaries = 1, replicas = 1, proxy, rest, durability } = options;
+  const conflicts = {
+    primaries: primaries !== 1,
+    replicas: replicas !== 1,
+    proxy,
+    rest,
+    durability: durability === 'quorum',
+  };
+  const name = Object.entries(conflicts).find(([, isSet]) => isSet)?.[0];
+  if (name !== undefined)
+    throw invalidOption(`${service.title} is always one primary and a port for reads. Omit the option '${name}'.`);
 }
 
 export function checkPortCount(ports: readonly number[] | undefined, count: number): void {
@@ -166,7 +191,9 @@ export function checkSetupOptions(options: { readonly server?: unknown; readonly
 
 /** Checks the options of any `start…` function. `rules` must include `COMMON_RULES`. */
 export function checkStartOptions<O extends CommonOptions>(method: string, options: O, rules: Rules<O>): void {
-  checkOptions(method, options, rules);
+  const like = options?.like;
+  const likeRule = typeof like === 'string' && { like: { ...LIKE, expected: expectedLike(like) } };
+  checkOptions(method, options, { ...rules, ...likeRule });
   if ('rest' in options && isPlainObject(options.rest)) checkOptions<RestOptions>(method, options.rest, REST_RULES);
   const { isolation, clock = 'real', control } = options;
   if (isolation === 'process' && (clock !== 'real' || control))
@@ -192,8 +219,9 @@ export function withWarmUp<O extends CommonOptions>(options: O): O {
 export function commonOptionsOf(options: CommonOptions & Pick<ClusterOptions, 'rest'>): CommonOptions {
   // With `like`, each node would open a REST endpoint of its own.
   const inherited = Object.entries(options).filter(([name]) => name in COMMON_RULES && name !== 'like');
-  const { compat, modules, olderRelease } = resolveLike(options);
+  const { compat, modules, olderRelease, service } = resolveLike(options);
   const config = {
+    ...(service && { 'managed-service': service }),
     ...(olderRelease && { 'warn-newer-than': olderRelease }),
     // The proxy has the REST endpoint, but the nodes run its scripts.
     ...(restOptionsOf(options) && { 'lua-key-locking': true }),
@@ -205,7 +233,16 @@ export function commonOptionsOf(options: CommonOptions & Pick<ClusterOptions, 'r
 /** The options of a cluster's members. A server that only loads the cluster's `rdb` gets `commonOptionsOf`. */
 export function nodeOptionsOf(options: ClusterOptions): CommonOptions {
   const common = commonOptionsOf(options);
-  return options.durability === 'quorum' ? { ...common, config: { ...QUORUM_DIRECTIVES, ...common.config } } : common;
+  // No replica replaces the primary of a single shard, so its own files must keep the data through a kill.
+  const storage = serviceOf(options)?.isSingleShard && { appendonly: true };
+  const quorum = options.durability === 'quorum' && QUORUM_DIRECTIVES;
+  return { ...common, config: { ...storage, ...quorum, ...common.config } };
+}
+
+/** Returns the host that clients use. See tools/tls/host-name.ts for when it is a name. */
+export function hostOf(options: CommonOptions): string {
+  const isNamed = options.tls === true && serviceOf(options) !== null && !options.config?.['cluster-announce-rules'];
+  return isNamed ? HOST_NAME : HOST;
 }
 
 /** Returns null if the REST endpoint is off. */
@@ -220,8 +257,10 @@ function directivesOf(options: CommonOptions): readonly Config[] {
   const password = options.password === undefined ? null : quoted(options.password);
   // Replicas log in with the password, wherever it is set.
   const primaryAuth = password ?? options.config?.requirepass;
-  const { compat, modules, olderRelease } = resolveLike(options);
+  const { compat, modules, olderRelease, service } = resolveLike(options);
   return [
+    service === null ? {} : { 'managed-service': service },
+    hostOf(options) === HOST ? {} : Object.fromEntries(NAMED_NODES),
     compat === null ? {} : { compat },
     olderRelease === null ? {} : { 'warn-newer-than': olderRelease },
     { loadmodule: modules.map(moduleFile) },

@@ -24,6 +24,8 @@ const MAX_ATTEMPTS = 3;
 
 export interface ProxyTarget {
   readonly addresses: readonly { host: string; port: number }[];
+  /** The host that clients use. */
+  readonly host: string;
   readonly password: string | undefined;
   readonly certificates: api.TlsFiles | undefined;
   /** Executes a command on any primary. */
@@ -57,11 +59,11 @@ export class EmbeddedProxy {
   }
 
   get endpoint(): api.ProxyEndpoint {
-    const { password, certificates } = this.target;
+    const { host, password, certificates } = this.target;
     const login = password === undefined ? '' : `default:${encodeURIComponent(password)}@`;
-    const address = `${HOST}:${this.port}`;
+    const address = `${host}:${this.port}`;
     const url = `${certificates ? 'rediss' : 'redis'}://${login}${address}`;
-    return withSummary({ host: HOST, port: this.port, url }, 'ProxyEndpoint', { address });
+    return withSummary({ host, port: this.port, url }, 'ProxyEndpoint', { address });
   }
 
   async start(): Promise<void> {

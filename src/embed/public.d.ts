@@ -231,7 +231,8 @@ export interface CommonOptions {
   readonly password?: string;
   /**
    * Accepts only TLS connections, also between nodes. `true` generates a certificate for 127.0.0.1 and localhost.
-   * Clients need no certificate unless `config` sets `tls-auth-clients`.
+   * With [ElastiCache](ELASTICACHE.md#tls), it names only localhost. Clients need no certificate unless
+   * `config` sets `tls-auth-clients`.
    *
    * @default false
    * @example
@@ -251,7 +252,7 @@ export interface CommonOptions {
   readonly control?: boolean;
   /**
    * [What you run in production](PROFILES.md#say-what-you-run), such as `'redis:7.4-alpine'`, `'valkey/valkey:9'`,
-   * `'redis/redis-stack'` or `'upstash'`. It sets the defaults of `compat`, `modules` and `rest`.
+   * `'upstash'` or [`'elasticache'`](ELASTICACHE.md). It sets the defaults of `compat`, `modules` and `rest`.
    *
    * @example
    * const server = await startServer({ like: 'redis:8' });
@@ -419,7 +420,7 @@ export interface RestEndpoint {
 
 /** The address of a cluster's proxy. It uses the cluster's password and certificates. */
 export interface ProxyEndpoint {
-  /** Always `127.0.0.1`. */
+  /** The host of the cluster's nodes. */
   readonly host: string;
   /** The TCP port for clients. */
   readonly port: number;
@@ -429,7 +430,7 @@ export interface ProxyEndpoint {
 
 /** A Redis server on its own TCP port. A server that is not closed does not keep the process alive. */
 export interface Server {
-  /** Always `127.0.0.1`. */
+  /** `127.0.0.1`, or `localhost` for [ElastiCache with TLS](ELASTICACHE.md#tls). */
   readonly host: string;
   /** The TCP port for clients. It stays the same across restarts. */
   readonly port: number;

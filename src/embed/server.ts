@@ -21,7 +21,7 @@ import { SextetError } from './error.js';
 import { INSPECT, summary, withHiddenTokens } from './inspect.js';
 import { rdbFileName, readInputFile } from './input-files.js';
 import { flushLoopback } from './loopback.js';
-import { checkDisturbance, configLines, listenerLines, restOptionsOf } from './options.js';
+import { checkDisturbance, configLines, hostOf, listenerLines, restOptionsOf } from './options.js';
 import { freePorts, HOST, requireUnshared } from './ports.js';
 import type {
   BufferReply,
@@ -95,7 +95,7 @@ const MONITOR_PREFIX = /^\S+ \[.*?\] /;
 const LUA_SETTING = /\b(?:(?:en|de)code_(?:sparse|max|number|keep|invalid|array)|randomseed)/;
 
 export abstract class TestServer<I extends Instance = Instance> implements Server {
-  readonly host = HOST;
+  readonly host: string;
   port: number;
   tls: { ca: string } | undefined;
   rest: RestEndpoint | undefined;
@@ -123,6 +123,7 @@ export abstract class TestServer<I extends Instance = Instance> implements Serve
     private readonly random: () => number,
     protected readonly options: ServerOptions,
   ) {
+    this.host = hostOf(options);
     this.port = options.port ?? 0;
   }
 
@@ -174,7 +175,7 @@ export abstract class TestServer<I extends Instance = Instance> implements Serve
     if (!this.hasInputFiles) this.copyInputFiles();
     this.hasInputFiles = true;
     if (this.options.tls) {
-      this.certificates ??= acquireCertificates(this.options.tls);
+      this.certificates ??= acquireCertificates(this.options.tls, this.host);
       this.tls = { ca: this.certificates.ca };
     }
     const isAnyPort = this.port === 0;

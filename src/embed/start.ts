@@ -32,6 +32,7 @@ export { flushLoopback } from './loopback.js';
 export { trackWrites } from './write-tracker.js';
 export { checkInMemoryOptions } from './in-memory.js';
 export { checkSetupOptions, withWarmUp } from './options.js';
+export { isServiceHint } from '../base/services/names.js';
 export { environmentOf } from './environment.js';
 
 export const startServer: typeof api.startServer = (options = {}) =>

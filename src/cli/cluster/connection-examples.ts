@@ -3,8 +3,12 @@
  *
  *    sextet cli -c -p 7000 --tls --cacert sextet-data/tls/ca.crt
  */
+import type { Address } from '../../client/address.js';
 import type { RunningCluster } from '../../tools/up/cluster.js';
 import { sentinelsOf } from '../../tools/sentinel/local.js';
+import { HOST_NAME } from '../../tools/tls/host-name.js';
+import { isNamed } from '../../tools/tls/local.js';
+import { LOCALHOST } from '../../tools/up/ports.js';
 import { sentinelExamples } from '../sentinel/examples.js';
 import { displayPath } from './shell-command.js';
 import { shellQuote } from '../../tools/shell-quote.js';
@@ -26,6 +30,7 @@ export function connectionExamples(
   const caPath = authority ? displayPath(authority, cwd) : null;
   const sentinelPorts = sentinelsOf(description).map((member) => member.port);
   if (sentinelPorts.length > 0) return sentinelExamples(sentinelPorts, hasPassword, caPath, program);
+  const address = { host: isNamed(dir.firstConfig) ? HOST_NAME : LOCALHOST, port };
   const flags = [
     ...(description.standalone ? [] : ['-c']),
     `-p ${port}`,
@@ -38,38 +43,46 @@ export function connectionExamples(
     ...(caPath === null
       ? []
       : [[`const ca = readFileSync(${JSON.stringify(caPath)})`, '// used by the next two lines'] as const]),
-    ...(description.standalone ? standaloneExamples : clusterExamples)(port, hasPassword, caPath),
+    ...(description.standalone ? standaloneExamples : clusterExamples)(address, hasPassword, caPath),
   ];
 }
 
-function clusterExamples(port: number, hasPassword: boolean, caPath: string | null): ConnectionExample[] {
-  const seeds = `[{ host: '127.0.0.1', port: ${port} }]`;
+function clusterExamples({ host, port }: Address, hasPassword: boolean, caPath: string | null): ConnectionExample[] {
+  const seeds = `[{ host: '${host}', port: ${port} }]`;
   if (caPath === null)
     return [[`new Redis.Cluster(${seeds}${hasPassword ? ', { redisOptions: { password } }' : ''})`, '// ioredis']];
   const password = hasPassword ? 'password, ' : '';
   const defaults = `{ ${password}socket: { tls: true, ca } }`;
+  const lookup = host === HOST_NAME ? 'dnsLookup: (name, done) => done(null, name), ' : '';
   return [
-    [`new Redis.Cluster(${seeds}, { redisOptions: { ${password}tls: { ca } } })`, '// ioredis'],
-    [`createCluster({ rootNodes: [{ url: 'rediss://127.0.0.1:${port}' }], defaults: ${defaults} })`, '// node-redis'],
-    pythonExample('RedisCluster', port, hasPassword, caPath),
+    [`new Redis.Cluster(${seeds}, { ${lookup}redisOptions: { ${password}tls: { ca } } })`, '// ioredis'],
+    [`createCluster({ rootNodes: [{ url: 'rediss://${host}:${port}' }], defaults: ${defaults} })`, '// node-redis'],
+    pythonExample('RedisCluster', { host, port }, hasPassword, caPath),
   ];
 }
 
-function standaloneExamples(port: number, hasPassword: boolean, caPath: string | null): ConnectionExample[] {
-  const address = `host: '127.0.0.1', port: ${port}`;
+function standaloneExamples({ host, port }: Address, hasPassword: boolean, caPath: string | null): ConnectionExample[] {
+  const address = `host: '${host}', port: ${port}`;
   const password = hasPassword ? ', password' : '';
   if (caPath === null) return [[`new Redis({ ${address}${password} })`, '// ioredis']];
   return [
     [`new Redis({ ${address}${password}, tls: { ca } })`, '// ioredis'],
     [`createClient({ socket: { ${address}, tls: true, ca }${password} })`, '// node-redis'],
-    pythonExample('Redis', port, hasPassword, caPath),
+    pythonExample('Redis', { host, port }, hasPassword, caPath),
   ];
 }
 
-function pythonExample(className: string, port: number, hasPassword: boolean, caPath: string): ConnectionExample {
+function pythonExample(
+  className: string,
+  { host, port }: Address,
+  hasPassword: boolean,
+  caPath: string,
+): ConnectionExample {
   const password = hasPassword ? 'password=password, ' : '';
+  // RedisCluster turns the name into an IP address, which the certificate lacks.
+  const check = host === HOST_NAME && className === 'RedisCluster' ? ', ssl_check_hostname=False' : '';
   return [
-    `${className}(port=${port}, host='127.0.0.1', ${password}ssl=True, ssl_ca_certs=${JSON.stringify(caPath)})`,
+    `${className}(port=${port}, host='${host}', ${password}ssl=True, ssl_ca_certs=${JSON.stringify(caPath)}${check})`,
     '# redis-py',
   ];
 }

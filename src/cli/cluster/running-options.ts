@@ -3,6 +3,7 @@
  * because other processes may be using them, so an option that they were not started with is an error.
  */
 import { moduleOfPath } from '../../base/modules.js';
+import type { Like } from '../../embed/like.js';
 import type { ClusterDescription, ClusterDirectory } from '../../tools/up/cluster-directory.js';
 import { exposureSettings } from '../../tools/up/exposure.js';
 import { isSecure, type Setting, valueIn, valuesIn, withSettings } from '../../tools/up/redis-conf.js';
@@ -41,7 +42,7 @@ const RULES: { readonly [Name in OptionName]: Rule<UpOptions[Name]> } = {
   ports:       ['restart', (ports, { members }) => ports.every((port, i) => port === members[i]?.port)],
   password:    ['restart', (password, running) => password === running.password],
   tls:         ['restart', (_, { configs }) => configs.every(isSecure)],
-  like:        ['restart', hasNoOtherModules], // the options that it has filled in have their own rules
+  like:        ['restart', isLike], // the options that it has filled in have their own rules
   modules:     ['restart', (names, { configs }) => configs.every((config) => hasModules(config, names))],
   compat:      ['restart', (name, { configs }) => configs.every((config) => profileIn(config) === name)],
   bind:        ['restart', hasExposure('bind')],
@@ -106,7 +107,8 @@ function hasModules(config: string, names: readonly string[]): boolean {
   return names.every((name) => loaded.some((module) => module === name));
 }
 
-function hasNoOtherModules(_: unknown, { configs, conf }: Running, { modules, settings }: UpOptions): boolean {
+function isLike({ service }: Like, { configs, conf }: Running, { modules, settings }: UpOptions): boolean {
+  if (configs.some((config) => valueIn(config, 'managed-service') !== (service?.directive ?? null))) return false;
   if (conf?.hashes.loadmodule !== undefined) return true; // the user's redis.conf adds its own
   const count = modules.length + settings.filter(([name]) => name === 'loadmodule').length;
   return configs.every((config) => valuesIn(config, 'loadmodule').length <= count);

@@ -1,4 +1,5 @@
 /** The options that describe a deployment. `up`, `exec` and the tables of sextet.toml all take them. */
+import { describeNoSentinel } from '../../embed/like.js';
 import type { Shape } from '../../tools/plan.js';
 import { PRIMARIES_FOR_FAILOVER, primaryCountOf } from '../../tools/plan.js';
 import { DEFAULT_REPLICAS, SENTINEL_COUNT } from '../../tools/sentinel/local.js';
@@ -125,6 +126,31 @@ export function checkDeployment(options: DeploymentOptions): void {
   if (options.noProxy && (options.proxy || options.proxyPort !== null))
     throw new UsageError('use only one of --proxy and --no-proxy');
   if (options.port !== null && options.ports !== null) throw new UsageError('use only one of --ports and --port');
+  checkService(options);
+}
+
+/** One primary, and a replica as the port for reads. */
+export const SINGLE_SHARD: Shape = { nodes: 2, replicas: 1 };
+
+function checkService(options: DeploymentOptions): void {
+  const service = options.like?.service;
+  if (!service) return;
+  if (options.sentinel) throw new UsageError(`--sentinel does not apply: ${describeNoSentinel(service)}`);
+  if (!service.isSingleShard) return;
+  const { nodes, replicas } = options.standalone ? groupOf(0) : SINGLE_SHARD;
+  const conflicts = {
+    '--primaries': (options.primaries ?? 1) !== 1,
+    '--replicas': (options.replicas ?? replicas) !== replicas,
+    '--nodes': (options.nodes ?? nodes) !== nodes,
+    '--ports': (options.ports?.length ?? nodes) !== nodes,
+    '--durability quorum': options.durability === 'quorum',
+    '--proxy': options.proxy || options.proxyPort !== null,
+    '--rest': !options.standalone && (options.rest || options.restPort !== null),
+  };
+  const flag = Object.entries(conflicts).find(([, isSet]) => isSet)?.[0];
+  if (flag === undefined) return;
+  const shape = options.standalone ? 'one port with --standalone' : 'always one primary and a port for reads';
+  throw new UsageError(`${flag} does not fit ${service.title}, which is ${shape}`);
 }
 
 /** Returns the number of servers, without sentinels. `existing` completes what the options leave open. */
@@ -145,6 +171,7 @@ function groupOf(replicas: number): Shape {
 }
 
 function clusterShapeOf(options: DeploymentOptions, total: number | null, existing: Shape | null): Shape {
+  if (options.like?.service?.isSingleShard) return SINGLE_SHARD;
   const { primaries } = options;
   const known = options.replicas ?? existing?.replicas;
   const nodes = total ?? (primaries ? primaries * (1 + (known ?? 0)) : (existing ?? DEFAULT_SHAPE).nodes);

@@ -22,7 +22,7 @@ const DIRECTIVES: Readonly<Record<string, readonly string[]>> = {
   'password':           ['requirepass', 'masterauth'],
   'config requirepass': ['requirepass', 'masterauth'],
   'tls':                WITH_TLS.map(([name]) => name),
-  'like':               ['compat', 'warn-newer-than', 'loadmodule'],
+  'like':               ['compat', 'warn-newer-than', 'loadmodule', 'managed-service'],
   'compat':             ['compat'],
   'modules':            ['loadmodule'],
   'conf':               ['include'],

@@ -6,6 +6,7 @@
 import { existsSync, readdirSync } from 'node:fs';
 import { basename, join, resolve } from 'node:path';
 import { refusedDirective } from '../../embed/directive-check.js';
+import { findLike } from '../../embed/like.js';
 import { isCommandName, nearest } from '../../embed/names.js';
 import { PRIMARIES_FOR_FAILOVER } from '../../tools/plan.js';
 import { isDirectory } from '../../tools/durable-files.js';
@@ -215,7 +216,8 @@ function deploymentsIn<Table extends OptionTable>(
     const keys = { inFile: keysOf(inFile), all: keysOf(flags) };
     // A table's `replicas` must not change its number of primaries, as it would within the six nodes of plain `up`.
     const hasSize = ['primaries', 'nodes', 'ports', 'standalone', 'sentinel'].some((key) => keys.all.includes(key));
-    if (inFile.has('--replicas') && !hasSize && !env.SEXTET_NODES)
+    const isSingleShard = findLike(flags.get('--like')?.at(-1) ?? env.SEXTET_LIKE ?? '')?.service?.isSingleShard;
+    if (inFile.has('--replicas') && !hasSize && !isSingleShard && !env.SEXTET_NODES)
       flags.set('--primaries', [`${PRIMARIES_FOR_FAILOVER}`]);
     return {
       name,

@@ -3,6 +3,7 @@ import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import type { Deployment } from '../../embed/environment.js';
 import { withWarmUp } from '../../embed/options.js';
+import { HOST } from '../../embed/ports.js';
 import type * as api from '../../embed/public.js';
 import { inQuotes, type Setting } from '../../tools/up/redis-conf.js';
 import { UserError } from '../../tools/user-error.js';
@@ -74,7 +75,7 @@ async function start(
   try {
     const { rdb: _, ...empty } = common;
     for (let i = 1; i < shape.nodes; i++) {
-      const replicaof = `${primary.host} ${primary.port}`;
+      const replicaof = `${HOST} ${primary.port}`;
       const replica = await sextet.startServer({ ...empty, config: { ...config, replicaof }, port: ports?.[i] ?? 0 });
       replicas.push(replica);
       const isLinked = async () =>

@@ -2,6 +2,7 @@
 import { appendFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { moduleOfPath } from '../../base/modules.js';
+import { isServiceHint } from '../../base/services/names.js';
 import { byteString } from '../../base/text.js';
 import { directiveText } from '../../embed/input-files.js';
 import type { LogEntry } from '../../embed/public.js';
@@ -47,7 +48,7 @@ export function logListener(
     write?.(entry);
     const { level, message } = entry;
     if (level !== 'warning' || shown.has(message) || ROUTINE.some((pattern) => pattern.test(message))) return;
-    if (shown.size > MAX_WARNINGS || (onlyHints && !HINT.test(message))) return;
+    if (shown.size > MAX_WARNINGS || (onlyHints && !HINT.test(message) && !isServiceHint(message))) return;
     shown.add(message);
     const last = `Further warnings are not shown. ${logFile ?? '--config logfile=FILE'} gets the whole log.`;
     terminal.printError(`sextet: ${shown.size > MAX_WARNINGS ? last : withFlags(message)}`);

@@ -51,7 +51,8 @@ function kindsOf(options: ExecOptions): Kind[] {
   const hasProxy = options.proxy || options.proxyPort !== null;
   const kinds = KINDS.filter((kind) => options[kind] || (kind === 'cluster' && hasProxy));
   if (kinds.length > 0) return kinds;
-  const isClusterImage = options.like?.isCluster && !options.checkCluster && options.dir === null;
+  const needsOneServer = options.checkCluster || options.dir !== null;
+  const isClusterImage = options.like?.isCluster && !needsOneServer;
   if (isClusterImage || clusterOptionIn(options) !== undefined) return ['cluster'];
   if (options.replicas !== null || (options.ports?.length ?? 0) > 1)
     throw new UsageError(`--${options.ports ? 'ports' : 'replicas'} needs --cluster, --standalone or --sentinel`);
@@ -68,7 +69,7 @@ function partFor(kind: Kind, kinds: readonly Kind[], options: Plan['options']): 
     sentinel: kind === 'sentinel',
     ...(kind !== kinds[0] && { port: null, ports: null, rest: false, restPort: null, metricsPort: null }),
     ...(kind === 'standalone' && kinds.length > 1 && { replicas: null }),
-    ...(isCluster && !hasSize && { primaries: PRIMARIES_FOR_FAILOVER }),
+    ...(isCluster && !hasSize && !options.like?.service?.isSingleShard && { primaries: PRIMARIES_FOR_FAILOVER }),
     ...(!isCluster && kinds.includes('cluster') && NO_CLUSTER),
   };
 }
@@ -102,7 +103,7 @@ function planOf(name: string | null, kind: Kind, options: Plan['options']): Plan
 
 function withDirectives(given: ExecOptions, allowsRest: boolean, terminal: Terminal): Plan['options'] {
   const { likeSettings = [], ...options } = applyLike(withConf(given, terminal), allowsRest && !given.noRest, terminal);
-  return { ...options, like: null, settings: [...likeSettings, ...options.settings] };
+  return { ...options, settings: [...likeSettings, ...options.settings] };
 }
 
 /** Adds the directives of the user's redis.conf that no option replaces. */

@@ -38,6 +38,7 @@ const RESERVED_DIRECTIVES = new Map([
 const OPTION_OF_DIRECTIVE = new Map([
   ...REST_DIRECTIVES,
   ['loadmodule', 'modules'],
+  ['managed-service', 'like'],
   ['requirepass', 'password'],
   ['masterauth', 'password'],
 ]);

@@ -18,10 +18,12 @@ import type { Injector, Site } from './run.js';
 import type { Target } from './target.js';
 
 export const NO_REPLICAS = 'needs a cluster with replicas';
+export const FIXED_LAYOUT = 'needs a cluster whose primary can change';
 export const ONE_PRIMARY = 'needs a cluster with two primaries or more';
 
 export function failover({ cluster }: Target): Injector | string {
   if (!cluster?.nodes.some(({ role }) => role === 'replica')) return NO_REPLICAS;
+  if (cluster.hasFixedLayout) return FIXED_LAYOUT;
   return {
     appliesTo: (command) => shardOf(cluster, command).replicas.length > 0,
     inject(site) {
@@ -36,6 +38,7 @@ export function failover({ cluster }: Target): Injector | string {
 
 export function lostWrite({ cluster }: Target): Injector | string {
   if (!cluster?.nodes.some(({ role }) => role === 'replica')) return NO_REPLICAS;
+  if (cluster.hasFixedLayout) return FIXED_LAYOUT;
   return {
     // A durable primary would be replaced while a blocking command is still waiting, before it has written anything.
     appliesTo: (command) =>

@@ -12,7 +12,7 @@ import { slotOf } from '../cluster.js';
 import type { EmbeddedCluster, EmbeddedNode } from '../in-process/cluster.js';
 import type { DisturbedNode } from '../in-process/disturbed-node.js';
 import type { EmbeddedServer } from '../in-process/server.js';
-import { failBack, NO_REPLICAS, ONE_PRIMARY, shardOf, targetFor } from './cluster-faults.js';
+import { FIXED_LAYOUT, failBack, NO_REPLICAS, ONE_PRIMARY, shardOf, targetFor } from './cluster-faults.js';
 import type { Injector, Run, Site } from './run.js';
 import type { Target } from './target.js';
 
@@ -64,6 +64,7 @@ export function restart(target: Target): Injector {
 export function deadPrimary(target: Target): Injector | string {
   const { cluster } = target;
   if (!cluster?.nodes.some(({ role }) => role === 'replica')) return NO_REPLICAS;
+  if (cluster.hasFixedLayout) return FIXED_LAYOUT;
   if (cluster.primaries.length < 3) return 'needs a cluster with three primaries or more, to elect a replica';
   const detectionMs = cluster.configuredNodeTimeoutMs ?? DETECTION_MS;
   return {

@@ -8,7 +8,7 @@ import type { CommandArgs } from '../connection.js';
 import { runControlCommand } from '../control/actions.js';
 import { SextetError } from '../error.js';
 import { filesForMemory } from '../input-files.js';
-import { warnOfNewerCommand } from '../like.js';
+import { warnOfDifference } from '../like.js';
 import type { BufferReply, Cluster, Data, Reply, SentinelDeployment, ServerOptions } from '../public.js';
 import { TestServer } from '../server.js';
 import { EmbeddedHost, type NodeContext } from './host.js';
@@ -57,7 +57,7 @@ export class EmbeddedServer extends TestServer<InProcessInstance> {
     if (!context.isOffline) holdDistFiles(this); // nobody closes the servers behind the ioredis mock
     this.currentHost = new EmbeddedHost(context, files, log);
     this.currentHost.onLog = (level, message) =>
-      (this.options.onLog ?? warnOfNewerCommand)({
+      (this.options.onLog ?? warnOfDifference)({
         level,
         message,
         port: this.port,

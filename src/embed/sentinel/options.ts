@@ -1,5 +1,6 @@
 /** The options of `startSentinel`, and the sentinel.conf lines that they stand for. */
 import { quote } from '../../base/quoting.js';
+import { describeNoSentinel, serviceOf } from '../like.js';
 import { checkPortCount, checkStartOptions, COMMON_RULES, PORTS } from '../options.js';
 import { HOST } from '../ports.js';
 import type { CommonOptions, SentinelOptions } from '../public.js';
@@ -28,6 +29,8 @@ const RULES: Rules<SentinelOptions & CommonOptions> = {
 
 export function checkSentinelOptions(options: SentinelOptions & CommonOptions): void {
   checkStartOptions('startSentinel', options, RULES);
+  const service = serviceOf(options);
+  if (service !== null) throw invalidOption(`${describeNoSentinel(service)}. Use startServer() or startCluster().`);
   checkPortCount(
     options.ports,
     1 + (options.replicas ?? DEFAULTS.replicas) + (options.sentinels ?? DEFAULTS.sentinels),

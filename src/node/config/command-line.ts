@@ -7,7 +7,7 @@
  * An argument that starts with `--` is an option name, unless the previous option has no value yet. So `--port --bind`
  * sets the port to "--bind" and fails. Only `--save` (which disables snapshots) and `--sentinel` may have no value.
  */
-import { findLike, LIKE_NAMES } from './like.js';
+import { describeNoSentinel, expectedLike, findLike } from './like.js';
 import { MODULE_NAMES, moduleFile } from '../../base/modules.js';
 import { DEFAULT_PROFILE, isProfileName, PROFILE_NAMES, PROFILES } from '../../base/profiles.js';
 import { byteString } from '../../base/text.js';
@@ -60,7 +60,7 @@ export function parseCommandLine(typed: readonly string[], env: ConfigEnv): Comm
   if (first === '-h' || first === '--help') return { ok: false, stderr: USAGE, log: '', notes: [] };
   const defaultLike = argv.includes('--like') ? undefined : env.like;
   if (defaultLike !== undefined && findLike(defaultLike) === null)
-    return refuse(`SEXTET_LIKE must be ${LIKE_NAMES}, got ${quote(byteString(defaultLike))}`);
+    return refuse(`SEXTET_LIKE must be ${expectedLike(defaultLike)}, got ${quote(byteString(defaultLike))}`);
   if (options[0] === '-v' || options[0] === '--version') return versionOf(argv, defaultLike);
   const missing = UNSUPPORTED_MODES.find((mode) => argv.includes(mode));
   if (missing !== undefined) return refuse(`sextet-server has no ${missing} mode`);
@@ -73,6 +73,7 @@ export function parseCommandLine(typed: readonly string[], env: ConfigEnv): Comm
   const shorthands = readShorthands(lines.text);
   if (typeof shorthands === 'string') return refuse(shorthands);
   if (defaultLike !== undefined) shorthands.like ??= findLike(defaultLike);
+  if (shorthands.like?.service && env.sentinel) return refuse(describeNoSentinel(shorthands.like.service));
   const failure = loader.load(file, lines.standardInput, shorthands.lines.join('\n'), shorthands);
   if (file !== null && env.isOneTime?.(file)) config.file = null;
   const { notes } = loader;
@@ -95,7 +96,7 @@ function versionOf(argv: readonly string[], defaultLike: string | null = null): 
   const after = (flag: string): string | null => (argv.includes(flag) ? (argv[argv.indexOf(flag) + 1] ?? '') : null);
   const like = after('--like') ?? defaultLike;
   const name = after('--compat') ?? (like === null ? DEFAULT_PROFILE.name : findLike(like)?.compat);
-  if (name === undefined) return refuse(`--like must be ${LIKE_NAMES}`);
+  if (name === undefined) return refuse(`--like must be ${expectedLike(like ?? '')}`);
   if (!isProfileName(name)) return refuse(`--compat must be one of ${PROFILE_NAMES.join(', ')}`);
   const { title, version } = PROFILES[name];
   return { ok: true, run: false, print: `${title} server v=${version} sha=00000000:0 malloc=libc bits=64 build=0\n` };

@@ -2,7 +2,7 @@
  * The options `--like` and `--modules` of `sextet-server`. They are not directives: they expand to the directives that
  * the rest of the configuration has left open, and CONFIG REWRITE saves those.
  */
-import { expandLike, findLike, type Like, LIKE_NAMES, withoutLoaded } from './like.js';
+import { expandLike, expectedLike, findLike, type Like, withoutLoaded } from './like.js';
 import { type LoadableModuleName, MODULE_NAMES, moduleFile, parseModules } from '../../base/modules.js';
 import type { Config } from './config.js';
 import { quote, splitArguments } from './setting.js';
@@ -23,8 +23,9 @@ export function readShorthands(options: string): Shorthands | string {
   for (const line of options.split('\n')) {
     const [name, ...values] = splitArguments(line) ?? [];
     if (name === 'like') {
-      result.like = findLike(values.join(' '));
-      if (result.like === null) return `--like must be ${LIKE_NAMES}, got ${quote(values.join(' '))}`;
+      const like = values.join(' ');
+      result.like = findLike(like);
+      if (result.like === null) return `--like must be ${expectedLike(like)}, got ${quote(like)}`;
     } else if (name === 'modules') {
       result.modules = parseModules([...(result.modules ?? []), values.join(',')].join(','));
       if (result.modules === null)
@@ -49,6 +50,7 @@ export function expandShorthands(
   if (chosen?.compat) lines.push(`compat ${chosen.compat}`);
   if (chosen?.olderRelease && !isSentinel && !isGiven('warn-newer-than'))
     lines.push(`warn-newer-than ${chosen.olderRelease}`);
+  if (chosen?.service && !isGiven('managed-service')) lines.push(`managed-service ${chosen.service}`);
   // The endpoint of a cluster is on its proxy.
   const [name, value] = config.clusterEnabled ? ['lua-key-locking', 'yes'] : ['rest-port', REST_PORT];
   if (like?.rest && !isSentinel && !isGiven(name)) lines.push(`${name} ${value}`);

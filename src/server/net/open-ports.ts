@@ -16,7 +16,7 @@ import { ClientPorts } from './client-ports.js';
 import type { ConnectionHandlers, ListenerContext } from './connection.js';
 import { KeepAlive } from './keep-alive.js';
 import { listenOn, listenOnPath } from './listeners.js';
-import { type Tls, TlsAcceptor } from '../tls/tls.js';
+import { type HandshakeOptions, type Tls, TlsAcceptor } from '../tls/tls.js';
 import { admit, createServer, createTlsServer } from './sockets.js';
 
 const PORT_TOO_HIGH =
@@ -49,6 +49,22 @@ export interface ClientAcceptor<Client> extends Omit<ConnectionHandlers<Client>,
   disconnected?(client: Client): void;
 }
 
+/** A client that rejects the certificate of a managed service does not say why, so the log names the usual cause. */
+function handshakeReporter(config: Config, note: (text: string) => void): HandshakeOptions['failed'] {
+  let hasHinted = false;
+  return (reason, hasNamedHost) => {
+    note(`Refused a client connection: ${reason}`);
+    const name = config.managedService === 'none' ? '' : config.clusterAnnounceHostname;
+    if (hasHinted || hasNamedHost || name === '' || !/eof|certificate|reset/i.test(reason)) return;
+    hasHinted = true;
+    note(
+      `The certificate has no IP address, so connect to ${name}. ioredis' Cluster needs ` +
+        "dnsLookup: (name, done) => done(null, name). redis-py's RedisCluster turns localhost into an IP address, so " +
+        'only here it needs ssl_check_hostname=False. [service rule certificate]',
+    );
+  };
+}
+
 /** Opens the client listeners. On failure, logs the reason and returns false. */
 export async function openClientPorts<Client>(node: ClientAcceptor<Client>, deps: ListenerDeps): Promise<boolean> {
   const { config } = node;
@@ -68,7 +84,7 @@ export async function openClientPorts<Client>(node: ClientAcceptor<Client>, deps
     admits: (inProgress) => node.clients.allowsHandshake(inProgress),
     timeoutMs: HANDSHAKE_MS,
     onSecure: (socket) => admit(socket, context),
-    failed: (reason) => note(`Refused a client connection: ${reason}`),
+    failed: handshakeReporter(config, note),
   });
   const ports = new ClientPorts(
     config,

@@ -135,8 +135,8 @@ export interface HandshakeOptions {
   readonly timeoutMs: number;
   /** Called after a successful handshake. */
   onSecure(socket: tls.TLSSocket): void;
-  /** Called with the reason after a failed handshake. */
-  failed(reason: string): void;
+  /** Called after a failed handshake. `hasNamedHost` is true if the peer has asked for a host name (SNI). */
+  failed(reason: string, hasNamedHost: boolean): void;
 }
 
 /** Performs the TLS handshake on accepted connections. */
@@ -180,7 +180,7 @@ export class TlsAcceptor {
     this.server.on('tlsClientError', (error, socket) => {
       this.inProgress--;
       socket.destroy(); // Node does not close the socket after a timeout
-      this.policy.failed(describeSocketError(error, socket));
+      this.policy.failed(describeSocketError(error, socket), Boolean(socket.servername));
     });
     return this.server;
   }
@@ -188,7 +188,7 @@ export class TlsAcceptor {
   private refuse(socket: tls.TLSSocket): void {
     socket.on('error', () => {});
     socket.destroy();
-    this.policy.failed(UNVERIFIED);
+    this.policy.failed(UNVERIFIED, Boolean(socket.servername));
   }
 }
 

@@ -11,9 +11,10 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { join } from 'node:path';
 import { isMissing, removeDurably, writeFiles } from '../durable-files.js';
-import { type Setting, valueIn } from '../up/redis-conf.js';
+import { defaultOf, isSecure, type Setting, valueIn } from '../up/redis-conf.js';
 import { withFile } from '../user-error.js';
 import { certify, makeAuthority } from './certificates.js';
+import { HOST_NAME, NAMED_NODES } from './host-name.js';
 
 const DAYS = 3650;
 const MONTH_MS = 30 * 86_400_000;
@@ -39,17 +40,41 @@ function authorityIn(clusterDir: string): string {
   return join(clusterDir, 'tls', 'ca.crt');
 }
 
-/** Generates the certificates, unless they already exist and remain valid for at least another month. */
+/** True if a node with this redis.conf has a certificate without IP addresses. See host-name.ts. */
+export function isNamed(config: string): boolean {
+  const hasService = (valueIn(config, 'managed-service') ?? 'none') !== 'none';
+  return (
+    hasService && isSecure(config) && usesGeneratedCertificates(config) && !valueIn(config, 'cluster-announce-rules')
+  );
+}
+
+/** Returns the directives that start or stop announcing the certificate's name when a redis.conf changes. */
+export function namingSettings(before: string, after: string): readonly Setting[] {
+  if (isNamed(before) === isNamed(after)) return [];
+  return isNamed(after) ? NAMED_NODES : NAMED_NODES.map(([name]) => defaultOf(name));
+}
+
+/**
+ * Generates the certificates for nodes with the redis.conf `config`, unless they already exist, are of the right kind
+ * and remain valid for at least another month. Returns true if it has replaced those of the other kind.
+ */
 export async function provideCertificates(
   clusterDir: string,
   nowMs: number,
   moreHosts: readonly string[] = [],
-): Promise<void> {
+  config = '',
+): Promise<boolean> {
   const dir = join(clusterDir, 'tls');
   const certificate = join(dir, 'node.crt');
-  if (!lacksCertificates(clusterDir) && expiryOf(certificate) > nowMs + MONTH_MS) return;
+  const present = lacksCertificates(clusterDir) ? null : new X509Certificate(readFileSync(certificate));
+  const isGenerated = present?.issuer.includes(ISSUER) === true;
+  const isOtherKind = isGenerated && present.subjectAltName?.includes('IP Address:') === isNamed(config);
+  if (present !== null && !isOtherKind && Date.parse(present.validTo) > nowMs + MONTH_MS) return false;
+  const hosts = isNamed(config)
+    ? [HOST_NAME, valueIn(config, 'cluster-announce-hostname') || HOST_NAME]
+    : [...HOSTS, hostname(), ...moreHosts];
   const authority = makeAuthority(ISSUER + hostname(), nowMs, DAYS);
-  const node = certify(authority, 'sextet node', [...new Set([...HOSTS, hostname(), ...moreHosts])], nowMs, DAYS);
+  const node = certify(authority, 'sextet node', [...new Set(hosts)], nowMs, DAYS);
   // The certificate goes first and returns last, so that a power failure cannot leave it beside another key.
   withFile(certificate, () => removeDurably(certificate));
   await writeFiles([
@@ -57,6 +82,7 @@ export async function provideCertificates(
     { path: join(dir, 'node.key'), content: node.key },
   ]);
   await writeFiles([{ path: certificate, content: node.certificate, mode: 0o666 }]);
+  return isOtherKind;
 }
 
 export function lacksCertificates(clusterDir: string): boolean {
@@ -79,8 +105,4 @@ export function removeCertificates(clusterDir: string): void {
 /** True if a node's configuration names only the generated files. */
 export function usesGeneratedCertificates(config: string): boolean {
   return WITH_TLS.every(([name, value]) => !name.endsWith('-file') || valueIn(config, name) === value);
-}
-
-function expiryOf(certificate: string): number {
-  return Date.parse(new X509Certificate(readFileSync(certificate)).validTo);
 }

@@ -360,6 +360,12 @@ export class ClusterDirectory {
     return { password, tls: tlsFiles && tlsOf(tlsFiles) };
   }
 
+  /** The redis.conf of the first node that has one, or ''. */
+  get firstConfig(): string {
+    const first = this.describe()?.members.find((member) => this.hasConfig(member));
+    return (first && this.configOf(first)) ?? '';
+  }
+
   /** True if the nodes use the generated certificates, and one of those files is missing. */
   hasLostCertificates({ members }: ClusterDescription): boolean {
     return (

@@ -22,7 +22,7 @@ import { type Layout, type PortOptions, reservePorts } from './port-plan.js';
 import { busPortOf, takenOf } from './ports.js';
 import { primaryCountOf, type Shape } from '../plan.js';
 import { describePortOwner } from './port-owner.js';
-import type { Setting } from './redis-conf.js';
+import { isSecure, type Setting, withSettings } from './redis-conf.js';
 import { finishAofSwitch, recoverData } from './recovery/data.js';
 import { relocateNodes, restoreNodesConfs, withJoining } from './recovery/nodes-conf.js';
 import { endPendingStart } from './recovery/pending-start.js';
@@ -33,7 +33,7 @@ import { PortClaims } from '../running/port-claims.js';
 import { openRunning, pausedNodes } from '../running/discovery.js';
 import { DEFAULT_REPLICAS, sentinelsOf, serversOf, whenMonitoring } from '../sentinel/local.js';
 import { whenReplicating } from './standalone.js';
-import { provideCertificates, WITH_TLS } from '../tls/local.js';
+import { namingSettings, provideCertificates, WITH_TLS } from '../tls/local.js';
 import type { Topology } from '../topology.js';
 import { counted, orNull, UserError } from '../user-error.js';
 import { type UserSettings, userSettingsOf } from './user-settings.js';
@@ -138,11 +138,7 @@ async function tryStartCluster(
     description = { ...rest, ...(user.record && { conf: user.record }), ...(fileKeys && { fileKeys }) };
     if (refused.length === 0) for (const text of user.notes) progress.note(text);
     undo = dir.checkpoint(description.members);
-    const hasLostCertificates = previous !== null && dir.hasLostCertificates(previous);
-    if (options.tls === true || hasLostCertificates)
-      await provideCertificates(dir.path, Date.now(), exposedHosts(options.settings));
-    if (hasLostCertificates) progress.note('A file in tls/ was empty or missing. Clients need the new tls/ca.crt.');
-    const settings = [...(options.tls === true ? WITH_TLS : []), ...user.settings];
+    const settings = [...(await prepareTls(dir, previous, options, user.settings, progress)), ...user.settings];
     if (previous) reportLostNodes(dir, previous, progress);
     if (previous && !previous.standalone) {
       restoreNodesConfs(dir, previous, previous.members, progress);
@@ -164,6 +160,27 @@ async function tryStartCluster(
     await takeBack(previous !== null && !(error instanceof StartupError));
     throw error;
   }
+}
+
+/** Provides the certificates, and returns the directives that go before the user's `settings`. */
+async function prepareTls(
+  dir: ClusterDirectory,
+  previous: ClusterDescription | null,
+  options: StartOptions,
+  settings: readonly Setting[],
+  progress: Progress,
+): Promise<Setting[]> {
+  const tls = options.tls === true ? WITH_TLS : [];
+  const before = dir.firstConfig;
+  const after = withSettings(before, [...tls, ...settings]);
+  const naming = namingSettings(before, after);
+  const hasLostCertificates = previous !== null && dir.hasLostCertificates(previous);
+  if (options.tls === true || hasLostCertificates || (naming.length > 0 && isSecure(after))) {
+    const isReplaced = await provideCertificates(dir.path, Date.now(), exposedHosts(options.settings), after);
+    if (isReplaced) progress.note('The certificate needs other host names. Clients need the new tls/ca.crt.');
+  }
+  if (hasLostCertificates) progress.note('A file in tls/ was empty or missing. Clients need the new tls/ca.crt.');
+  return [...tls, ...naming];
 }
 
 /** Returns the credentials for the cluster's nodes, or null if their files are missing or unreadable. */

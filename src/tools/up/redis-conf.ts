@@ -74,6 +74,7 @@ const UNSET = '\n';
 export const NO_MODULES: Setting = ['loadmodule', UNSET];
 /** Removes the release of an earlier `--like`. */
 export const NO_RELEASE: Setting = ['warn-newer-than', UNSET];
+export const NO_SERVICE: Setting = ['managed-service', UNSET];
 
 /** Returns the setting that gives a directive the value it has in a new directory. */
 export function defaultOf(name: string): Setting {
