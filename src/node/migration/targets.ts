@@ -30,7 +30,6 @@ export class Targets {
     const target = new Target(this.node.host, { host, port: number, isSecure }, (closed) => {
       if (this.open.get(name) === closed) this.open.delete(name);
     });
-    this.node.service?.markAsOwn(target.connection.link);
     if (target.connection.state !== 'closed') this.open.set(name, target);
     return target;
   }

@@ -52,7 +52,7 @@ export class ServiceRules {
     };
   }
 
-  /** Marks a link that this node has just opened, because its peer may imitate the service too. */
+  /** Marks a replica's new link, whose PSYNC the primary would refuse. MIGRATE sends nothing that a rule refuses. */
   markAsOwn(link: ByteLink): void {
     link.write(Buffer.from(OWN_CONNECTION_MARK));
   }

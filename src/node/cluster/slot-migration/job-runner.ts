@@ -385,7 +385,6 @@ export class JobRunner {
     const isSecure = config.tlsReplication;
     const address = { host: ip, port: isSecure === config.tlsCluster ? port : plainPort, isSecure, ...from };
     const channel = new PeerChannel(config, requestHandler.bufferPool, this.listenerOf(name)).connect(host, address);
-    this.node.service?.markAsOwn(channel.outbound!);
     if (this.job.spec.side === 'source') {
       const connection = new OutboundConnection(channel.outbound!, () => channel.down(''));
       channel.client = this.node.clients.adopt(connection, host.monotonicMs());
