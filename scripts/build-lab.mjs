@@ -32,6 +32,12 @@ const BROWSER_ALIASES = {
 
 const BROWSER_GLOBALS = { inject: { Buffer: ['buffer', 'Buffer'] } };
 
+/** A scenario cannot set `managed-service` (sim/playback/bounds.ts), so the lab never calls these two files. */
+const WITHOUT_SERVICES = {
+  'src/base/services/table.ts': 'export const findService = null, settingsOf = null, versionsOf = null;',
+  'src/node/service/service-rules.ts': 'export const ServiceRules = null;',
+};
+
 /** Returns a plugin that replaces source files. `sources` maps paths to their replacements. */
 function replacing(sources) {
   const entries = Object.entries(sources);
@@ -88,7 +94,7 @@ async function buildLab() {
   const { build } = await import('vite');
   const { readDeciders } = await import('./rule-code.mjs');
   const { withoutProse } = await import('./lab-prose.mjs');
-  const replacements = replacing(await extractCommandDocs());
+  const replacements = replacing({ ...(await extractCommandDocs()), ...WITHOUT_SERVICES });
   const inputs = new Set();
   const recordInputs = {
     name: 'inputs',
@@ -103,7 +109,7 @@ async function buildLab() {
     root: join(ROOT, 'src', 'lab', 'page'),
     base: './',
     logLevel: 'error',
-    plugins: [recordInputs],
+    plugins: [replacing(WITHOUT_SERVICES), recordInputs],
     resolve: { alias: BROWSER_ALIASES },
     // Set explicitly. Otherwise a build started from a test would use development mode and embed local paths.
     oxc: { jsx: { runtime: 'automatic', importSource: 'preact', development: false } },

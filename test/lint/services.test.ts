@@ -12,9 +12,9 @@ import { readDirectory, readSource, type SourceFile } from './source.js';
 const NAMES = /elasticache|serverless|amazon|\baws\b/i;
 const PAGE = fileURLToPath(new URL('../../docs/ELASTICACHE.md', import.meta.url));
 const GROUPS = [
-  ['Both services', undefined],
-  ['Node-based', 'elasticache'],
-  ['Serverless', 'elasticache-serverless'],
+  ['Each service', undefined],
+  ['`elasticache` also', 'elasticache'],
+  ['Serverless also', 'elasticache-serverless'],
 ] as const;
 
 function naming(files: readonly SourceFile[]): string[] {
@@ -35,22 +35,35 @@ function listOf(commands: readonly string[]): string {
   return parts.join('').slice(', '.length).toUpperCase();
 }
 
-function rowOf(rule: Rule): string {
-  const { name, summary, since, evidence, source, date } = rule;
+function effectOf(rule: Rule, commands = 'cure' in rule ? (rule.commands ?? []) : []): string {
   const settings = rule.kind === 'settings' ? Object.entries(rule.values).map((pair) => `\`${pair.join(' ')}\``) : [];
-  const effect =
-    summary.replace('%s', listOf('cure' in rule ? (rule.commands ?? []) : [])) +
-    (since === undefined ? '' : `, from ${since}`) +
-    (settings.length === 0 ? '' : `: ${settings.join(', ')}`);
-  const basis = isEnforced(rule) ? source : `**only a warning** (${evidence === 'old' ? date : evidence}): ${source}`;
-  return `| \`${name}\` | ${effect} | ${basis} |`;
+  return (
+    rule.summary.replace('%s', listOf(commands)) +
+    (rule.since === undefined ? '' : ` from ${rule.since}`) +
+    (settings.length > 2 ? ` (${settings.join(', ')})` : '')
+  );
+}
+
+function basisOf(rule: Rule): string {
+  const { source, evidence, date } = rule;
+  return isEnforced(rule) ? source : `**only warns**, ${evidence === 'old' ? `from ${date}` : evidence}: ${source}`;
+}
+
+/** One row for each source, with the refused commands in one list. */
+function rowsOf(rules: readonly Rule[]): string[] {
+  return [...new Set(rules.map(basisOf))].map((basis) => {
+    const own = rules.filter((rule) => basisOf(rule) === basis);
+    const refusals = own.filter(({ kind }) => kind === 'unknown-command');
+    const refused = refusals.flatMap((rule) => ('cure' in rule ? (rule.commands ?? []) : [])).sort();
+    const effects = own.map((rule) => (refusals.includes(rule) ? effectOf(rule, refused) : effectOf(rule)));
+    return `| ${[...new Set(effects)].join('; ')} | ${basis} |`;
+  });
 }
 
 test('the manual lists every rule', async () => {
-  const tables = GROUPS.map(([title, service]) => {
-    const rows = allRules().filter(({ only }) => only === service);
-    return [`| rule | ${title} | source |`, '|---|---|---|', ...rows.map(rowOf)].join('\n');
-  });
+  const tables = GROUPS.map(([title, service]) =>
+    [`| ${title} | source |`, '|---|---|', ...rowsOf(allRules().filter(({ only }) => only === service))].join('\n'),
+  );
   const [before, , after] = readFileSync(PAGE, 'utf8').split(/<!-- \/?rules -->/);
   await expect(`${before}<!-- rules -->\n${tables.join('\n\n')}\n<!-- /rules -->${after}`).toMatchFileSnapshot(PAGE);
 });
