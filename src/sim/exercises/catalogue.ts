@@ -235,9 +235,9 @@ const TASKS: readonly Task[] = [
     task: [
       'Your client sends each request to the node that its slot map names. When an attempt does not succeed, it ' +
         'asks your function what to do next. The map changes only when you say so.',
-      'Requests must succeed during a slot migration and through an outage of up to 8 seconds. Every request must' +
-        ' end within 30 seconds and 200 attempts, and at once if it can never succeed. A command such as INCR must ' +
-        'never run twice. Keep the map right, so that later requests need no MOVED. ' +
+      'Requests must succeed during a slot migration and through an outage of up to 8 seconds. A request must ' +
+        'not be tried again after 30 seconds or 200 attempts, or if it can never succeed. A command such as INCR ' +
+        'must never run twice. Keep the map right, so that later requests need no MOVED. ' +
         'You can update the map even when you fail a request.',
     ],
     functionName: 'nextStep',

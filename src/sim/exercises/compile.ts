@@ -17,6 +17,8 @@ export interface LocatedError {
 export type SyntaxErrorLocator = (script: string) => LocatedError | null;
 
 const EXPORT_KEYWORDS = /^([ \t]*)export[ \t]+(?:default[ \t]+|(?=function|const|let|var|async|\{))/gm;
+/** Matches only a parameter with a name, in `function f(key)`, `(key) =>` or `key =>`. */
+const FIRST_PARAMETER = /^(?:[\w$\s]*\(\s*)?([\w$]+)\s*[,)=]/;
 /** `new Function` puts this many lines before the body. */
 const HEADER_LINES = 2;
 
@@ -47,6 +49,15 @@ function describeSyntaxError(error: unknown, body: string, locate?: SyntaxErrorL
   const text = located ? `${printable(located.message)} on line ${located.line}` : printable((error as Error).message);
   // After an unclosed bracket, the engine complains about the end of the text or of its own wrapper.
   return /token '[)}]'|function literal|end of input/.test(text) ? `${text}. Check that all brackets are paired` : text;
+}
+
+/** Returns a hint if the function expects its inputs as separate parameters instead of one object. */
+export function signatureHint(name: ExerciseName, rule: StudentFunction): string | null {
+  const { functionName, inputs } = findExercise(name)!;
+  const names = inputs.map((input) => input.name);
+  const first = FIRST_PARAMETER.exec(String(rule))?.[1];
+  if (first === undefined || (rule.length < 2 && !names.includes(first))) return null;
+  return `The inputs arrive in one object, so the parameters need braces: ${functionName}({ ${names.join(', ')} }).`;
 }
 
 /** Describes an exception of compiled code, with its line in the source if the engine reports one. */

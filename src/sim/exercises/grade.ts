@@ -5,7 +5,7 @@
 import { linkOf } from '../playback/link.js';
 import type { RecordedAnswer } from '../playback/types.js';
 import { ANSWER_TYPES, type AnswerType } from './answer-types.js';
-import { compile, describeThrown, type StudentFunction, type SyntaxErrorLocator } from './compile.js';
+import { compile, describeThrown, signatureHint, type StudentFunction, type SyntaxErrorLocator } from './compile.js';
 import { literal } from './literal.js';
 import { SITUATIONS } from './situations/table.js';
 import { SOLUTIONS } from './solutions.js';
@@ -49,7 +49,8 @@ export function grade(name: ExerciseName, source: string, options: GradeOptions 
   for (const [i, situation] of order.entries()) {
     const progress = { situations: resultsAt(i, 'running') };
     const failure = runSituation(situation, { name, rule, differences, onStudentCode }, () => onProgress?.(progress));
-    if (failure !== null) return { ...failure, situations: resultsAt(i, 'failed') };
+    if (failure !== null)
+      return { ...withHint(failure, signatureHint(name, rule)), situations: resultsAt(i, 'failed') };
   }
   const situations = resultsAt(order.length, 'passed');
   return { outcome: 'passed', differences: [...differences.values()], solution: SOLUTIONS[name], situations };
@@ -64,6 +65,13 @@ interface Submission {
 }
 
 type Failure = Omit<Failed, 'situations'> | Omit<Errored, 'situations'>;
+
+function withHint(failure: Failure, hint: string | null): Failure {
+  if (hint === null) return failure;
+  return failure.outcome === 'error'
+    ? { ...failure, message: `${failure.message} ${hint}` }
+    : { ...failure, harm: `${failure.harm} ${hint}` };
+}
 
 function runSituation(
   situation: Situation,

@@ -66,7 +66,7 @@ export interface Failed extends Progress {
   readonly outcome: 'failed';
   /** The title of the situation that failed. */
   readonly situation: string;
-  /** One sentence. */
+  /** One sentence, and a hint if the function's parameters look wrong. */
   readonly harm: string;
   /** A lab link, without `#`, to the moment of the harm. It contains answers, but no code. */
   readonly link: string;

@@ -80,6 +80,28 @@ describe('grade', () => {
     expect(grade('slot', source)).toMatchObject({ outcome: 'error', kind, message: expect.stringMatching(message) });
   });
 
+  it.each([
+    ['slot', 'function keySlot(key, crc16) { return crc16(key); }', true],
+    ['slot', 'const keySlot = key => key.length', true],
+    ['collision', 'const shouldBump = (a, b) => false', true],
+    ['slot', 'function keySlot(inputs) { return inputs.key.length; }', false],
+    ['slot', 'function keySlot({ key }, unused) { return Number(key); }', false],
+    ['slot', 'const keySlot = () => Number(key)', false],
+  ])('in %s, the verdict on %j has a hint about the signature: %s', (name, source, hasHint) => {
+    const { functionName } = EXERCISES.find((exercise) => exercise.name === name);
+    const { message, harm = message } = grade(name, source.replace('shouldBump', functionName));
+    expect(harm.includes(`need braces: ${functionName}({ `)).toBe(hasHint);
+  });
+
+  it.each([
+    ['8000', '50'],
+    ['8000', '1000'],
+    ['30001', '250'],
+  ])('passes a client that gives up after %s ms and waits %s ms between attempts', (limit, wait) => {
+    const source = sourceOf('client', ['15000', limit]).replace(/waitMs: \d+/, `waitMs: ${wait}`);
+    expect(grade('client', source)).toMatchObject({ outcome: 'passed' });
+  });
+
   it('reports an exception inside a node', () => {
     expect(grade('collision', sourceOf('collision', 'null.id'))).toMatchObject({ kind: 'exception' });
   });

@@ -8,8 +8,8 @@ import { cut, expectPromotion, FAILOVER_MS, failover, KEY, mend, pause, ROUND_TR
 const GET = `GET ${KEY}`;
 const INCR = `INCR ${KEY}`;
 const MSET = `MSET ${KEY} 2 ${OTHER_KEY} 2`;
-/** With the recovery that follows, an outage stays below the 8 seconds of the task. */
-const OUTAGE_MS = 6500;
+/** With the failover that follows, an outage ends just before the 8 seconds of the task. */
+const OUTAGE_MS = 7600;
 
 /** The first request loads the slot map and opens the connection to 7001. */
 function connect(trial: Trial): void {

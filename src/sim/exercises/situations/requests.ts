@@ -2,14 +2,17 @@
 import { type, visit } from '../../lessons/helpers.js';
 import { VISITOR } from '../../playback/clients/workload.js';
 import { parseRedirection } from '../../playback/routing.js';
+import type { Mark } from '../../playback/types.js';
 import { Harm, type Trial } from '../trial.js';
 import { KEY, ROUND_TRIP_MS, SLOT } from './shard.js';
 
 /** A second key in `SLOT`. */
 export const OTHER_KEY = `{${KEY}}:phase`;
 
-/** The task allows 30 seconds and 200 attempts. A client that stops at its first chance after that also passes. */
-const MAX_REQUEST_MS = 35_000;
+/** The task allows 30 seconds and 200 attempts. A client that stops at its first chance after that passes. */
+const GIVE_UP_MS = 30_000;
+/** The last attempt may need its whole timeout, after a wait. */
+const MAX_REQUEST_MS = GIVE_UP_MS + 5000;
 const MAX_ATTEMPTS = 201;
 
 /** A request in progress. Only one can run at a time. */
@@ -30,8 +33,12 @@ export class ClientRequest {
 
   /** The reply to each attempt so far, as redis-cli prints it. */
   get replies(): string[] {
+    return this.replyMarks.map(({ text }) => text);
+  }
+
+  private get replyMarks(): Mark[] {
     const marks = this.trial.run.recording.marks.slice(this.firstMark);
-    return marks.filter(({ kind, who }) => kind === 'answer' && who === VISITOR).map(({ text }) => text);
+    return marks.filter(({ kind, who }) => kind === 'answer' && who === VISITOR);
   }
 
   /** Returns the node that the first redirection of this kind names, or null. */
@@ -47,7 +54,8 @@ export class ClientRequest {
       () => !trial.run.workload.isVisiting || isFlood(),
       this.startedAt + MAX_REQUEST_MS - trial.run.now,
     );
-    if (!hasEnded)
+    const lateReplies = this.replyMarks.filter(({ atMs }) => Math.round(atMs - this.startedAt) > GIVE_UP_MS);
+    if (!hasEnded || lateReplies.length > 1)
       throw new Harm(`The application hangs: "${line}" has not ended after 30 seconds (${this.summary()}).`);
     if (isFlood()) throw new Harm(`The client floods the cluster with "${line}" (${this.summary()}).`);
     return this;
