@@ -102,6 +102,16 @@ export interface VoteRecord {
  */
 export type Inheritance = 'none' | 'unproven' | 'taken' | 'seen';
 
+/** How this node replaced its primary. Only CLUSTER EXPLAIN reads it. */
+export interface Promotion {
+  readonly cause: 'failure' | 'manual' | 'rescue' | 'takeover';
+  readonly replaced: NodeId;
+  readonly epoch: number;
+  readonly votes: readonly NodeId[];
+  readonly quorum: number;
+  readonly at: Millis;
+}
+
 /** The state of an election that replaces a primary that restarted without its data. See failover/rescue.ts. */
 export interface Rescue {
   readonly since: Millis;
@@ -212,6 +222,7 @@ export class ClusterState {
   /** When this node last changed from primary to replica. */
   demotedAt: Millis = NEVER;
   election: Election | null = null;
+  promotion: Promotion | null = null;
   manualFailover: ManualFailover | null = null;
   /** The latest "Currently unable to failover" reason. Used to avoid logging the same reason repeatedly. */
   cantFailoverReason: string | null = null;

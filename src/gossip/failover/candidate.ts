@@ -7,7 +7,7 @@
  */
 
 import { dropLostSlots } from '../lost-slots.js';
-import type { ClusterState } from '../cluster-state.js';
+import type { ClusterState, Promotion } from '../cluster-state.js';
 import {
   type Candidacy,
   cantFailoverMessage,
@@ -183,14 +183,16 @@ function promoteByVotes(state: ClusterState, epoch: number, ctx: StepContext): v
     state.me.configEpoch = epoch;
     ctx.log('warning', `configEpoch set to ${epoch}, the epoch of the election`);
   }
-  replacePrimary(state, ctx);
+  replacePrimary(state, state.rescue ? 'rescue' : state.manualFailover ? 'manual' : 'failure', ctx);
 }
 
 /** Takes over our primary's slots. The caller has already given this node a winning config epoch. */
-export function replacePrimary(state: ClusterState, ctx: StepContext): void {
+export function replacePrimary(state: ClusterState, cause: Promotion['cause'], ctx: StepContext): void {
   const { me } = state;
   const old = state.table.primaryOf(me);
   if (me.role === 'primary' || old === null) return;
+  const votes = cause === 'takeover' ? [] : [...state.election!.votes];
+  state.promotion = { cause, replaced: old.id, epoch: me.configEpoch, votes, quorum: state.quorum(), at: ctx.now };
   state.table.setPrimaryOf(me, null);
   state.following = null;
   state.election = null; // discards the votes, so that a later election starts from zero

@@ -44,6 +44,7 @@ export function becomeReplicaOf(state: ClusterState, primary: Node, data: 'of-sh
   if (me.role === 'primary') state.demotedAt = ctx.now;
   state.table.setPrimaryOf(me, primary);
   state.election = null;
+  state.promotion = null;
   state.rescue = null;
   state.syncedWith = null;
   state.subReplicaAt = NEVER;

@@ -7,7 +7,7 @@
  */
 
 import { explainDurability } from '../durable/report.js';
-import type { ClusterState, VoteRecord } from '../cluster-state.js';
+import type { ClusterState, Promotion, VoteRecord } from '../cluster-state.js';
 import { describeNotPromoted, type ElectionStep, judgeCandidacy, type NotPromoted } from '../failover/election.js';
 import { candidacy } from '../failover/candidate.js';
 import { describeNotMigrating, judgeMigration, migration, type NotMigrating } from '../failover/replica-migration.js';
@@ -30,6 +30,7 @@ export interface Reasons {
   readonly replica: Reasons['candidacy'] | 'replica-unreachable' | 'candidate';
   readonly silence: 'voter-failed' | 'voter-suspected' | 'voter-moved-on' | 'no-answer';
   readonly migration: 'go' | NotMigrating['why'];
+  readonly promotion: Promotion['cause'];
   readonly vote: 'granted' | VoteRefusal['why'];
   readonly health: 'answers' | 'ping-unanswered' | 'silent' | 'quorum' | 'told' | 'handshake' | 'no-address' | 'myself';
   readonly slot:
@@ -71,6 +72,7 @@ function explainCluster(state: ClusterState, now: Millis): ExplainValue {
     ['migration', explainMigration(state, now)],
     ['votes', [...state.verdicts].map(([id, record]) => explainVote(id, record, now))],
     ...(state.durable === null ? [] : [['durability', explainDurability(state.durable)] as const]),
+    ['promotion', explainPromotion(state, now)],
   ]);
 }
 
@@ -120,6 +122,31 @@ function describeStep(state: ClusterState, judgement: ElectionStep): string {
   return (
     rescue + (judgement.next === 'wait' ? describeNotPromoted(judgement.because) : `the next step is ${judgement.next}`)
   );
+}
+
+const PROMOTION_WORDS: Readonly<Record<Promotion['cause'], string>> = {
+  failure: 'which was marked FAIL',
+  manual: 'after CLUSTER FAILOVER',
+  rescue: 'which had restarted without its data',
+  takeover: 'after CLUSTER FAILOVER TAKEOVER',
+};
+
+/** Explains how this primary replaced its predecessor. Returns null if it has not done so since it started. */
+function explainPromotion({ promotion }: ClusterState, now: Millis): ExplainValue {
+  if (promotion === null) return null;
+  const { cause, replaced, epoch, votes, quorum, at } = promotion;
+  const how =
+    cause === 'takeover'
+      ? `it took epoch ${epoch} without an election`
+      : `it won the election in epoch ${epoch} with the votes of ${votes.join(', ')} (${quorum} needed)`;
+  return new Map<string, ExplainValue>([
+    ['replaced', replaced],
+    ['reason', cause],
+    ['words', `this node replaced ${replaced}, ${PROMOTION_WORDS[cause]}; ${how}`],
+    ['epoch', epoch],
+    ['granted-by', votes],
+    ['ms-ago', now - at],
+  ]);
 }
 
 /** Lists the voters that have not voted for us, each with the likely reason. */

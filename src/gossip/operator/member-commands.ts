@@ -136,6 +136,7 @@ function becomeEmptyPrimary(state: ClusterState, ctx: StepContext): void {
     ctx.emit({ kind: 'KeysOutdated' });
   }
   state.election = null;
+  state.promotion = null;
   state.rescue = null;
   state.stall = null;
   state.data = 'synced'; // the node is now an empty primary
@@ -170,7 +171,7 @@ export function failover(state: ClusterState, how: CommandNamed<'FAILOVER'>['how
     // Redis keeps a config epoch that is already the highest. The other nodes have recorded that epoch, so a primary
     // that we cannot reach would ignore every UPDATE about us and go on accepting writes.
     takeNextEpoch(state, ctx);
-    replacePrimary(state, ctx);
+    replacePrimary(state, 'takeover', ctx);
     return ACCEPTED;
   }
   beginManualFailover(state, how, primary, ctx);

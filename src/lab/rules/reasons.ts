@@ -29,6 +29,7 @@ export const DECIDERS = {
   loseAddress: 'src/gossip/members/addresses.ts',
   clusterCron: 'src/gossip/members/cron.ts',
   missingVoteReason: 'src/gossip/operator/explain.ts',
+  replacePrimary: 'src/gossip/failover/candidate.ts',
   refusalWhenDown: 'src/slots/redirect.ts',
   updateHealth: 'src/gossip/members/health.ts',
   reasonNotToServe: 'src/gossip/durable/report.ts',
@@ -127,6 +128,12 @@ export const RULES: { readonly [S in Subject]: Readonly<Record<Reasons[S], Rule>
     ...CANDIDACY,
     'replica-unreachable': ['replicaReason', ELECTION, 'The replica must start the election itself.'],
     'candidate':           ['replicaReason', ELECTION, 'Any replica of a failed primary can start an election, but only one wins.'],
+  },
+  promotion: {
+    'failure':  ['judgeVotes',     ELECTION, 'A replica of a failed primary wins when a majority of the primaries have voted for it.'],
+    'manual':   ['judgeVotes',     VOTING,   'In a manual failover, the primaries vote although the candidate’s primary is not marked FAIL.'],
+    'rescue':   ['judgeVotes',     ELECTION, 'Not in the specification: in sextet, a replica replaces a primary that has restarted without its data.'],
+    'takeover': ['replacePrimary', SLOTS,    'Not in the specification: TAKEOVER claims the slots with a new config epoch, without asking for votes.'],
   },
   silence: {
     'voter-failed':    ['missingVoteReason', ELECTION, 'The quorum is a majority of all primaries, including those marked FAIL.'],

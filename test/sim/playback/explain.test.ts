@@ -120,3 +120,26 @@ test('requesting explanations does not change the trace of a run', () => {
   };
   expect(play(true)).toEqual(play(false));
 });
+
+test('a promoted node names its election, and forgets it when it becomes a replica again', () => {
+  const { stage, ask } = sixNodes(1);
+  const promotionOf = (node: string) => ask({ about: 'cluster', node }).promotion?.[0] ?? null;
+  const failOver = (node: string, ...how: string[]) => {
+    stage.at(node, 'CLUSTER', 'FAILOVER', ...how);
+    stage.pass(8000);
+  };
+  expect(promotionOf('7001')).toBeNull();
+  stage.kill('7001', 600_000);
+  stage.pass(8000);
+  const elected = promotionOf('7004');
+  expect(elected).toMatchObject({ replaced: '7001', reason: 'failure', epoch: stage.view('7004').me.configEpoch });
+  expect(elected['granted-by'].toSorted()).toEqual(['7002', '7003']);
+  expect(elected.words).toMatch(
+    /replaced 7001, which was marked FAIL; it won the election in epoch \d+ with the votes/,
+  );
+  failOver('7005');
+  expect(promotionOf('7005')).toMatchObject({ replaced: '7002', reason: 'manual' });
+  failOver('7002', 'TAKEOVER');
+  expect(promotionOf('7002')).toMatchObject({ replaced: '7005', reason: 'takeover', 'granted-by': [] });
+  expect(promotionOf('7005')).toBeNull();
+});

@@ -19,6 +19,7 @@ const SUBJECTS: Readonly<Record<Question['about'], Subject>> = { cluster: 'servi
 const PARTS: ReadonlyMap<string, readonly [subject: Subject, title: string]> = new Map([
   ['ailing',    ['health',    'Unhealthy nodes']],
   ['failover',  ['candidacy', 'Failover']],
+  ['promotion', ['promotion', 'Promotion']],
   ['silent',    ['silence',   'Missing votes']],
   ['migration', ['migration', 'Replica migration']],
   ['votes',     ['vote',      'Recent votes']],
@@ -28,7 +29,7 @@ const PARTS: ReadonlyMap<string, readonly [subject: Subject, title: string]> = n
 ]);
 
 /** Reply fields that hold a single nested map instead of a list. */
-const SINGLE = ['failover', 'migration'];
+const SINGLE = ['failover', 'promotion', 'migration'];
 
 /** Fields that hold a one-word verdict, which is shown before the summary. */
 const VERDICTS = ['state', 'health', 'verdict'];
@@ -51,7 +52,7 @@ function Explanation({ facts, subject }: { facts: Facts; subject: Subject }): JS
       <dl>
         {factsBeside(facts).map(({ name, value }) => (
           <div key={name}>
-            <dt>{labelOf(name)}</dt>
+            <dt>{labelOf(name) || 'time'}</dt>
             <dd>{withUnit(name, value)}</dd>
           </div>
         ))}
