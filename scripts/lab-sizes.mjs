@@ -12,11 +12,12 @@ const ON_DEMAND = {
   docs: /^command-docs-/,
   lua: /^lua-|\.wasm$/,
   grader: /^grader-/,
+  editor: /^code-editor-/,
 };
 
 /** Returns the bytes that every visit downloads, and the bytes of each part that is loaded on demand. */
 export function labSizes() {
-  const sizes = { initial: 0, onDemand: { sentinel: 0, proxy: 0, docs: 0, lua: 0, grader: 0 } };
+  const sizes = { initial: 0, onDemand: Object.fromEntries(Object.keys(ON_DEMAND).map((part) => [part, 0])) };
   for (const name of readdirSync(ASSETS)) {
     const { length } = gzipSync(readFileSync(join(ASSETS, name)));
     const part = Object.keys(ON_DEMAND).find((key) => ON_DEMAND[key].test(name));

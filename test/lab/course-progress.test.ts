@@ -28,7 +28,18 @@ test('a draft that a full storage refuses replaces the stored one until the page
     throw new Error('QuotaExceededError');
   };
   const course = new CourseProgress(() => ({ getItem: () => 'old', setItem: refuse, removeItem: refuse }));
-  expect(course.draftOf('vote')).toBe('old');
-  course.saveDraft('vote', '');
-  expect([course.draftOf('vote'), course.isSaved]).toEqual(['', false]);
+  expect(course.draftOf('vote').source).toBe('old');
+  course.saveDraft('vote', { source: '', history: null });
+  expect([course.draftOf('vote').source, course.isSaved, course.hasUnsavedDrafts]).toEqual(['', false, true]);
+});
+
+test('an answer that 0.8.0 has stored opens, and a huge undo history is not stored with its code', () => {
+  const items = new Map([['sextet-lab-draft:vote', '// mine']]);
+  const store = { getItem: (key) => items.get(key) ?? null, setItem: items.set.bind(items) };
+  const visit = () => new CourseProgress(() => ({ ...store, removeItem: items.delete.bind(items) }));
+  expect(visit().draftOf('vote')).toEqual({ source: '// mine', history: null });
+  visit().saveDraft('vote', { source: 'a', history: '{}' });
+  expect(visit().draftOf('vote')).toEqual({ source: 'a', history: '{}' });
+  visit().saveDraft('vote', { source: 'b', history: 'x'.repeat(1_000_000) });
+  expect(visit().draftOf('vote')).toEqual({ source: 'b', history: null });
 });

@@ -19,6 +19,10 @@ if (isRequested && browserPath === undefined) throw new Error(`No browser found.
 /** A guard against hangs, not a performance limit. */
 const TIMEOUT_MS = 120_000;
 
+/** Chromium gives text that replaces a selection an inline style, and the policy refuses it. No script is involved. */
+const isTypingStyle = (message): boolean =>
+  message.text().startsWith('Applying inline style') && !message.location().url.endsWith('.js');
+
 export class LabBrowser {
   readonly errors: string[] = [];
 
@@ -44,7 +48,9 @@ export class LabBrowser {
     const context = await this.browser.newContext(options);
     context.setDefaultTimeout(TIMEOUT_MS);
     const page = await context.newPage();
-    page.on('console', (message) => this.errors.push(`${message.type()}: ${message.text()}`));
+    page.on('console', (message) => {
+      if (!isTypingStyle(message)) this.errors.push(`${message.type()}: ${message.text()}`);
+    });
     page.on('pageerror', (error) => this.errors.push(String(error)));
     page.on('response', (response) => {
       if (!response.ok()) this.errors.push(`status ${response.status()} for ${response.url()}`);

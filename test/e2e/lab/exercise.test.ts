@@ -7,18 +7,20 @@ import { EXERCISES } from '../../../src/sim/exercises/catalogue.js';
 import { SOLUTIONS } from '../../../src/sim/exercises/solutions.js';
 import { delayFormation } from '../../sim/exercises/answers.js';
 import { SYNTAX_ERRORS } from '../../sim/exercises/syntax-errors.js';
+import { codeIn, editor, replaceCode, verdict } from './editor.js';
 import { button, expectSameUnderNode, inBrowser, moment, node, press } from './gestures.js';
 
 const THREE = '#v1/seed=1/primaries=3';
 const PAUSED = `${THREE}/atMs=0`;
 const ENTRY = 'Exercise: Vote in an election';
 
-const editor = (page: Page): Locator => page.getByRole('textbox', { name: 'Your code' });
 const graders = (page: Page): number => page.workers().filter((worker) => worker.url().includes('grader')).length;
 
 /** Fails if the Tab key cannot reach the element. */
 async function tabTo(target: Locator): Promise<void> {
   await target.waitFor();
+  const isTyping = (await target.page().locator('.cm-content:focus').count()) > 0;
+  if (isTyping) await press(target.page(), 'Escape');
   for (let presses = 0; presses < 60; presses++) {
     if (await target.evaluate((element) => element.matches(':focus'))) return;
     await press(target.page(), 'Tab');
@@ -33,8 +35,7 @@ async function activate(page: Page, name: string): Promise<void> {
 
 async function submit(page: Page, source: string): Promise<void> {
   await tabTo(editor(page));
-  await press(page, 'ControlOrMeta+a');
-  await page.keyboard.insertText(source);
+  await replaceCode(page, source);
   await press(page, 'Control+Enter');
 }
 
@@ -54,9 +55,6 @@ async function whileLooping(page: Page, source: string, action: () => Promise<vo
   await action();
   await page.evaluate('void (window.setTimeout = realSetTimeout)');
 }
-
-const verdict = (page: Page): Promise<string> =>
-  page.getByRole('dialog').getByRole('status').filter({ hasNotText: 'Running…' }).innerText();
 
 inBrowser('exercises', (lab) => {
   afterEach(() => lab().closePages());
@@ -90,8 +88,8 @@ inBrowser('exercises', (lab) => {
     await press(page, 'p');
     await replay.getByText('inputs without a recorded answer get sextet’s rule').waitFor();
     await activate(page, 'Back to your code');
-    expect(await editor(page).inputValue()).toBe(refusal);
-    expect(await page.locator('textarea:focus').count()).toBe(1);
+    expect(await codeIn(page)).toBe(refusal);
+    expect(await page.locator('.cm-content:focus').count()).toBe(1);
 
     await submit(page, SOLUTIONS.vote.source);
     expect(await verdict(page)).toMatch(/^Passed/);
@@ -99,14 +97,15 @@ inBrowser('exercises', (lab) => {
     expect(await page.getByRole('link').getAttribute('href')).toBe(SOLUTIONS.vote.specification.url);
 
     await page.waitForURL(/#exercise=vote$/);
-    await press(page, 'Escape');
+    await press(page, 'Escape', 'Escape');
     await page.waitForURL(/answers=/);
     await page.reload();
     await button(page, 'Open the exercise').waitFor();
     expect(graders(page)).toBe(0);
     await press(page, 'Escape', 'l');
     await activate(page, `${ENTRY} Solved`);
-    expect(await editor(page).inputValue()).toBe(SOLUTIONS.vote.source);
+    expect(await codeIn(page)).toBe(SOLUTIONS.vote.source);
+    expect(await verdict(page)).toMatch(/^Solved/);
   }, 300_000);
 
   test('a lesson offers its exercise, which reports mistakes on a static site without storage', async () => {
@@ -134,19 +133,19 @@ inBrowser('exercises', (lab) => {
       await submit(page, source);
       expect(await verdict(page)).toContain(message);
     }
-    await press(page, 'Enter', 'k', 'Escape');
+    await press(page, 'Enter', 'k', 'Escape', 'Escape');
     await button(page, 'Exercise').click();
-    expect(await editor(page).inputValue()).toBe('function keySlot() {\n  k');
+    expect(await codeIn(page)).toBe('function keySlot() {\n  k');
   });
 
   test('a link opens the editor of its exercise, with the saved answer', async () => {
     const page = await lab().open(`${lab().address}#exercise=vote`);
-    await editor(page).fill('// mine');
+    await replaceCode(page, '// mine');
     await page.reload();
     for (const { name, title, starter } of EXERCISES) {
       await page.goto(`${lab().address}#exercise=${name}`);
       await page.getByRole('dialog', { name: title }).waitFor();
-      expect(await editor(page).inputValue()).toBe(name === 'vote' ? '// mine' : starter);
+      expect(await codeIn(page)).toBe(name === 'vote' ? '// mine' : starter);
     }
     await page.goto(`${lab().address}#exercise=voting`);
     expect(await page.getByRole('alert').innerText()).toContain('the exercises are slot, failure');

@@ -25,8 +25,7 @@ export function ExerciseDialog({ lab, session }: { lab: Lab; session: ExerciseSe
           <Hints session={session} />
         </div>
         <div class="work">
-          <Editor session={session} />
-          <Buttons session={session} />
+          <Editor key={exercise.name} session={session} />
           {!lab.course.isSaved && (
             <p class="bad">This browser refuses to store your code. Copy it before you close the page.</p>
           )}
@@ -70,6 +69,9 @@ function Hints({ session }: { session: ExerciseSession }): JSX.Element {
   const { shownHints, exercise } = session;
   const hasMore = shownHints < exercise.hints.length;
   const box = useScrollIntoView(shownHints > 0 ? String(shownHints) : null);
+  const showHint = ({ detail: clicks }: MouseEvent): void => {
+    if (hasMore && clicks <= 1) session.showHint();
+  };
   return (
     <section ref={box} class="hints" aria-label="Hints">
       <ol aria-live="polite">
@@ -80,29 +82,9 @@ function Hints({ session }: { session: ExerciseSession }): JSX.Element {
         ))}
       </ol>
       {/* With `disabled`, the button would lose the focus after the last hint. */}
-      <button type="button" aria-disabled={!hasMore} onClick={() => hasMore && session.showHint()}>
+      <button type="button" aria-disabled={!hasMore} onClick={showHint}>
         {hasMore ? `Show hint ${shownHints + 1} of ${exercise.hints.length}` : 'No more hints'}
       </button>
     </section>
-  );
-}
-
-function Buttons({ session }: { session: ExerciseSession }): JSX.Element {
-  const { isRunning, exercise, grader } = session;
-  const startOver = (): void => {
-    if (confirm('Replace your code with the starting function?')) session.edit(exercise.starter);
-  };
-  return (
-    <div class="actions">
-      <button type="button" class={isRunning ? '' : 'main'} onClick={() => (isRunning ? grader.stop() : session.run())}>
-        {isRunning ? 'Stop' : 'Run'}
-      </button>
-      <small class="muted">
-        <kbd>Ctrl</kbd> + <kbd>Enter</kbd> in the editor
-      </small>
-      <button type="button" class="quiet" disabled={session.source === exercise.starter} onClick={startOver}>
-        Start over
-      </button>
-    </div>
   );
 }

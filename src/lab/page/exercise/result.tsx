@@ -15,20 +15,26 @@ const SYMBOLS: Readonly<Record<SituationResult['status'], string>> = {
   'not-run': '○',
 };
 const SHOWN_DIFFERENCES = 10;
+const SOLVED_BEFORE = ['Solved.', 'You passed this exercise earlier. Run a passing answer again to see sextet’s rule.'];
 
 export function Result({ lab, session }: { lab: Lab; session: ExerciseSession }): JSX.Element {
   const { report } = session;
   const box = useScrollIntoView(report && `${report.outcome} ${report.situations.length}`);
+  const wasSolved = report === null && session.isSolved;
+  const outcome = wasSolved ? 'passed' : report?.outcome;
+  const [label, text] = report ? summaryOf(report) : wasSolved ? SOLVED_BEFORE : [];
   return (
     <>
-      <section ref={box} class="result" data-outcome={report?.outcome} aria-label="Result">
-        <p role="status">{report && <Summary report={report} />}</p>
+      <section ref={box} class="result" data-outcome={outcome} aria-label="Result">
+        <p role="status">
+          <b>{label}</b> <span>{text}</span>
+        </p>
         {report?.outcome === 'failed' && (
           <button type="button" class="main" onClick={() => void lab.playFailure(report)}>
             Play the run
           </button>
         )}
-        {report?.outcome === 'passed' && <NextLesson lab={lab} after={session.exercise.lesson} />}
+        {outcome === 'passed' && <NextLesson lab={lab} after={session.exercise.lesson} />}
         <ul>
           {report?.situations.map(({ title, status }) => (
             <li key={title} data-status={status}>
@@ -48,15 +54,6 @@ export function Result({ lab, session }: { lab: Lab; session: ExerciseSession })
         </label>
       )}
       {report?.outcome === 'passed' && <Solution verdict={report} />}
-    </>
-  );
-}
-
-function Summary({ report }: { report: Report }): JSX.Element {
-  const [label, text] = summaryOf(report);
-  return (
-    <>
-      <b>{label}</b> <span>{text}</span>
     </>
   );
 }

@@ -1,7 +1,7 @@
 /** The student's work on one exercise. It outlives the dialog, so the verdict is still there after a replay. */
 import type { Exercise } from '../../../sim/exercises/types.js';
 import { Grader, type Report } from '../../grader.js';
-import { type CourseProgress, keyOf } from '../story/course-progress.js';
+import { type CourseProgress, type Draft, keyOf } from '../story/course-progress.js';
 
 export class ExerciseSession {
   readonly grader = new Grader();
@@ -18,8 +18,16 @@ export class ExerciseSession {
     private readonly onChange: () => void,
   ) {}
 
+  get draft(): Draft {
+    return this.course.draftOf(this.exercise.name) ?? { source: this.exercise.starter, history: null };
+  }
+
   get source(): string {
-    return this.course.draftOf(this.exercise.name) ?? this.exercise.starter;
+    return this.draft.source;
+  }
+
+  get isSolved(): boolean {
+    return this.course.statusOf(keyOf(this.exercise)) === 'solved';
   }
 
   get isRunning(): boolean {
@@ -32,8 +40,15 @@ export class ExerciseSession {
   }
 
   /** Saves every edit, because code that exhausts the memory can end the whole tab. */
-  edit(source: string): void {
-    this.course.saveDraft(this.exercise.name, source);
+  edit(draft: Draft): void {
+    this.course.saveDraft(this.exercise.name, draft);
+    // The browser then asks before it closes the tab.
+    window.onbeforeunload = this.course.hasUnsavedDrafts ? (event) => event.preventDefault() : null;
+    this.onChange();
+  }
+
+  /** Shows what other tabs have stored. */
+  refresh(): void {
     this.onChange();
   }
 

@@ -8,6 +8,15 @@ export type LessonStatus = (typeof STATUSES)[number];
 /** Each lesson has its own item, so two tabs do not overwrite each other's progress. */
 const PREFIX = 'sextet-lab-lesson:';
 const DRAFT_PREFIX = 'sextet-lab-draft:';
+const HISTORY_PREFIX = 'sextet-lab-history:';
+/** The histories of all exercises then take less than half of the 5 million characters that browsers allow. */
+const MAX_HISTORY_LENGTH = 300_000;
+
+export interface Draft {
+  readonly source: string;
+  /** The editor's undo history, as JSON. */
+  readonly history: string | null;
+}
 
 /** An exercise's status is stored like a lesson's, under this name. */
 export function keyOf({ name }: Exercise): string {
@@ -21,7 +30,7 @@ export class CourseProgress {
   isSaved = true;
   private readonly statuses = new Map<string, LessonStatus>();
   /** The drafts that the storage refused. A full storage still returns their older versions. */
-  private readonly unsavedDrafts = new Map<ExerciseName, string>();
+  private readonly unsavedDrafts = new Map<ExerciseName, Draft>();
 
   /** `store` is a function because even reading `localStorage` throws if site data is blocked. */
   constructor(private readonly store: () => Store) {}
@@ -44,15 +53,25 @@ export class CourseProgress {
     this.withStore((store) => store.removeItem(PREFIX + lesson));
   }
 
-  draftOf(name: ExerciseName): string | null {
-    return this.unsavedDrafts.get(name) ?? this.withStore((store) => store.getItem(DRAFT_PREFIX + name));
+  get hasUnsavedDrafts(): boolean {
+    return this.unsavedDrafts.size > 0;
   }
 
-  saveDraft(name: ExerciseName, source: string): void {
-    this.unsavedDrafts.set(name, source);
+  draftOf(name: ExerciseName): Draft | null {
+    const read = (prefix: string): string | null => this.withStore((store) => store.getItem(prefix + name));
+    const source = read(DRAFT_PREFIX);
+    return this.unsavedDrafts.get(name) ?? (source === null ? null : { source, history: read(HISTORY_PREFIX) });
+  }
+
+  /** The old history goes first and the new one last, so that a history never takes the room of its code. */
+  saveDraft(name: ExerciseName, draft: Draft): void {
+    this.unsavedDrafts.set(name, draft);
     this.withStore((store) => {
-      store.setItem(DRAFT_PREFIX + name, source);
+      store.removeItem(HISTORY_PREFIX + name);
+      store.setItem(DRAFT_PREFIX + name, draft.source);
       this.unsavedDrafts.delete(name);
+      if (draft.history !== null && draft.history.length <= MAX_HISTORY_LENGTH)
+        store.setItem(HISTORY_PREFIX + name, draft.history);
     });
   }
 
