@@ -15,7 +15,7 @@ interface Screen {
 
 export const DESKTOP: Screen = { width: 1440, height: 900, alone: [1079, 590, 16.42], compared: [539, 472, 16.42] };
 export const LAPTOP: Screen = { width: 1366, height: 768, alone: [1014, 465, 16.013], compared: [506, 351, 16.013] };
-export const PHONE: Screen = { width: 390, height: 844, alone: [390, 447, 15], compared: [390, 388, 15] };
+export const PHONE: Screen = { width: 390, height: 844, alone: [390, 480, 15], compared: [390, 420, 15] };
 
 /** The heights that the diagram loses to its neighbours, in pixels. */
 const LONG_HEADLINE = 21;

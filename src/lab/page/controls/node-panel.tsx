@@ -17,9 +17,9 @@ export function NodePanel({ lab, name }: { lab: Lab; name: string }): JSX.Elemen
   return (
     <Panel title={`Node ${name}`} aside={roleOf(node)} onClose={() => lab.select(null)}>
       <NodeControls lab={lab} node={node} />
-      {node.life !== 'dead' && node.kind === undefined && <Facts node={node} />}
-      {node.kind === undefined && <Why lab={lab} node={name} />}
       <Console lab={lab} node={name} />
+      {node.kind === undefined && <Why lab={lab} node={name} />}
+      {node.life !== 'dead' && node.kind === undefined && <Facts node={node} />}
     </Panel>
   );
 }

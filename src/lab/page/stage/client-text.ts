@@ -41,7 +41,7 @@ function replyOf({ name, answer, redirection }: Client): CardLine {
 /** The font sizes and line heights are those of stage.css. A card scrolls if its text exceeds the layout's limits. */
 export function clientBox(layout: Layout, client: Client, measure: MeasureText): Box {
   const { unit, isNarrow, clientWidth, clientHeight } = layout;
-  const [fontSize, lineHeight] = isNarrow ? [0.72 * unit, 1.15] : [0.8 * unit, 1.25];
+  const [fontSize, lineHeight] = isNarrow ? [layout.fontSize, 1.15] : [0.8 * unit, 1.25];
   const padding = (isNarrow ? 1.2 : 1.6) * unit;
   const widths = cardLinesOf(client).map(({ text, isCode }) =>
     isCode ? text.length * MONOSPACE_WIDTH * fontSize : measure(text.replace(/\d/g, '0'), fontSize),

@@ -1,6 +1,6 @@
 /** Draws the slot ring in the colours of the shards. */
 import { boxAt, touchesRing } from './boxes.js';
-import { angleOf, fontSizeOf, grown, type Layout, onOval, type Point, SLOTS } from './layout.js';
+import { angleOf, grown, type Layout, onOval, type Point, SLOTS } from './layout.js';
 import type { Arc } from './owners.js';
 import { type Frame, type Line, measureText, type Pen } from './pen.js';
 import { shardColour } from './shards.js';
@@ -53,7 +53,7 @@ function nameArc(pen: Pen, layout: Layout, { first, last, owners }: Arc, crossin
   const tangent = onOval({ x: 0, y: 0 }, layout.ring, middle + 0.25);
   const space = length * 2 * Math.PI * Math.hypot(tangent.x, tangent.y) - 1.5 * layout.unit;
   const owner = owners.length > 1 ? `claimed by ${owners.join(' and ')}` : (owners[0] ?? 'not served');
-  const fontSize = fontSizeOf(layout);
+  const { fontSize } = layout;
   const text = [`slots ${first}–${last}: ${owner}`, `${first}–${last}: ${owner}`, owner].find(
     (one) => measureText(one, fontSize) < space,
   );
@@ -65,7 +65,7 @@ function nameArc(pen: Pen, layout: Layout, { first, last, owners }: Arc, crossin
 /** Writes text centred on `middle`, one character at a time. On the lower half, the text runs anticlockwise. */
 function writeAlongRing({ context }: Pen, layout: Layout, text: string, middle: number): void {
   const { centre, ring } = layout;
-  const fontSize = fontSizeOf(layout);
+  const { fontSize } = layout;
   const direction = middle > 0.25 && middle < 0.75 ? -1 : 1;
   const tangentAt = (turn: number): Point => onOval({ x: 0, y: 0 }, ring, turn + 0.25);
   let turn = middle;

@@ -3,7 +3,7 @@ import type { NodeSnapshot } from '../../../sim/playback/types.js';
 import type { Badge } from './badges.js';
 import { type Box, boxAt, isCrossedBy, type MeasureText } from './boxes.js';
 import type { Drawing } from './diagram.js';
-import { between, distance, fontSizeOf, onOval, type Point, SLOTS } from './layout.js';
+import { between, distance, onOval, type Point, SLOTS } from './layout.js';
 import type { SizedBadge, Wanted } from './placement.js';
 import { along } from './routes.js';
 import { isCut, sidesOf } from './walls.js';
@@ -14,7 +14,7 @@ const MAX_NARROW_PIN = 20;
 
 export function annotations(drawing: Drawing, measure: MeasureText): Wanted[] {
   const { layout, nodes, routes, pins, arcs, shards } = drawing;
-  const fontSize = fontSizeOf(layout);
+  const { fontSize } = layout;
   const sized = (long: Badge, isShort = layout.isSmall): SizedBadge => {
     const badge = isShort ? { ...long, text: long.short ?? long.text, votes: undefined } : long;
     const icons = (badge.left === undefined ? 0 : 1.5) + 1.2 * (badge.votes?.needed ?? 0);
@@ -22,6 +22,9 @@ export function annotations(drawing: Drawing, measure: MeasureText): Wanted[] {
     const width = measure(badge.text.replace(/\d/g, '0'), fontSize) + (1.1 + icons) * fontSize;
     return { badge, width, height: (layout.isSmall ? 1.4 : 1.6) * fontSize };
   };
+  // A small diagram already has the short texts. A countdown can still lose its seconds, because it has a dial.
+  const briefOf = (badge: Badge): Badge =>
+    layout.isSmall && badge.left !== undefined ? { ...badge, short: badge.short!.replace(/ [\d.]+ s$/, '') } : badge;
   const onLine = (badge: Badge, spots: readonly Point[], isOptional = false): Wanted => ({
     ...sized(badge),
     anchor: boxAt(spots[0]!),
@@ -48,7 +51,7 @@ export function annotations(drawing: Drawing, measure: MeasureText): Wanted[] {
   });
   return [
     ...nodes.flatMap(({ badges, box }) =>
-      badges.map((badge) => ({ ...sized(badge), anchor: box, brief: sized(badge, true) })),
+      badges.map((badge) => ({ ...sized(badge), anchor: box, brief: sized(briefOf(badge), true) })),
     ),
     ...cuts,
     ...keys.filter(({ badge }) => badge.tone === 'failure'),

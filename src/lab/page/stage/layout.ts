@@ -18,6 +18,8 @@ export interface Layout {
   readonly height: number;
   /** The root font size in pixels. Nodes and packets scale with it. */
   readonly unit: number;
+  /** The size of the text in labels and nodes, in pixels. */
+  readonly fontSize: number;
   readonly centre: Point;
   /** The radii of the slot ring. It is an ellipse, because screens and nodes are wider than they are tall. */
   readonly ring: Point;
@@ -42,11 +44,11 @@ export const SLOTS = 16384;
  * instead. This width and the lengths below are multiples of `Layout.unit`.
  */
 const SIDE = 16;
-const CLIENT_ROW = 4.6;
+const CLIENT_ROW = 4.9;
 const CLIENT_HEIGHT = 7;
 const WIDEST_CLIENT = 20;
 const NARROW_BELOW = 42;
-const SMALL_BELOW = 28;
+const PHONE_BELOW = 28;
 /** The maximum aspect ratio of the ring. A low diagram exceeds it to keep the horizontal radius `ROOMY_RADIUS`. */
 const FLATTEST = 1.4;
 const ROOMY_RADIUS = 22;
@@ -56,10 +58,12 @@ const TRACK_POINTS = 72;
 
 /**
  * `x` and `y` are half the width and height of a node. `inside` is the distance from the nodes to the middle of the
- * ring's band, and `outside` is the margin around it.
+ * ring's band, and `outside` is the margin around it. `text` is the font size of labels.
  */
-const LARGE = { x: 3.7, y: 2, inside: 2, outside: 1.5, band: 1.5 };
-const SMALL = { x: 2.1, y: 1.3, inside: 1.35, outside: 0.65, band: 1.1 };
+const LARGE = { x: 3.7, y: 2, inside: 2, outside: 1.5, band: 1.5, text: 0.8 };
+const SMALL = { x: 2.1, y: 1.3, inside: 1.35, outside: 0.65, band: 1.1, text: 0.68 };
+/** A phone has the smallest `unit`, so its labels do not shrink with the nodes. */
+const PHONE = { ...SMALL, inside: 1.85, text: 0.8 };
 
 export type Size = readonly [width: number, height: number, unit: number];
 
@@ -74,6 +78,7 @@ export interface Actors {
 }
 
 export function computeLayout(space: Size, actors: Actors): Layout {
+  if (space[0] < PHONE_BELOW * space[2]) return laidOut(space, actors, PHONE);
   const large = laidOut(space, actors, LARGE);
   // A narrow diagram without a ring stands beside a cluster's, and so gets nodes of the same size.
   return isCrowded(large) || (large.isNarrow && !actors.hasRing) ? laidOut(space, actors, SMALL) : large;
@@ -83,12 +88,12 @@ export function isNarrow([width, , unit]: Size): boolean {
   return width < NARROW_BELOW * unit;
 }
 
-function isCrowded({ nodes, card, unit, width }: Layout): boolean {
+function isCrowded({ nodes, card, unit }: Layout): boolean {
   const all = [...nodes.values()];
   // The gap leaves room for a line of facts.
   const touch = (a: Point, b: Point): boolean =>
     Math.abs(a.x - b.x) < 2 * card.x + unit / 4 && Math.abs(a.y - b.y) < 2 * card.y + 1.1 * unit;
-  return width < SMALL_BELOW * unit || all.some((a, at) => all.slice(at + 1).some((b) => touch(a, b)));
+  return all.some((a, at) => all.slice(at + 1).some((b) => touch(a, b)));
 }
 
 function laidOut(space: Size, { nodes, proxy, clients, hasRing }: Actors, size: typeof LARGE): Layout {
@@ -114,7 +119,8 @@ function laidOut(space: Size, { nodes, proxy, clients, hasRing }: Actors, size: 
     centre,
     ring,
     card,
-    isSmall: size === SMALL,
+    fontSize: size.text * unit,
+    isSmall: size !== LARGE,
     isNarrow: isInRow,
     band: size.band * unit,
     clientWidth: isInRow ? Math.min(WIDEST_CLIENT * unit, width / (clients.length || 1) - unit / 2) : side - unit,
@@ -167,11 +173,6 @@ export function onOval(centre: Point, radii: Point, turn: number): Point {
 
 export function grown(radii: Point, by: number): Point {
   return { x: Math.max(0, radii.x + by), y: Math.max(0, radii.y + by) };
-}
-
-/** Returns the size of the text in labels and nodes, as set in stage.css. */
-export function fontSizeOf({ unit, isSmall }: Layout): number {
-  return unit * (isSmall ? 0.68 : 0.8);
 }
 
 export function angleOf(turn: number): number {

@@ -42,15 +42,17 @@ export function NodeButton({ lab, drawn }: { lab?: Lab | undefined; drawn: Drawn
   );
 }
 
-function describe({ node, badges, isInSync }: DrawnNode): string {
+/** Starts with the visible text, which is what a user of speech input says. */
+function describe({ node, lines, badges, isInSync }: DrawnNode): string {
   const isInCluster = node.kind === undefined;
   const parts = [
     node.monitors && node.life === 'runs' ? `sentinel for ${node.monitors}` : roleOf(node),
+    ...lines.slice(1),
     isInCluster && node.role === 'primary' && `${slotCount(node)} slots`,
     ...factsOf(node, ALL_TOPICS),
     isInSync && 'in sync',
     ...badges.map(({ text }) => text),
     isInCluster && node.life === 'runs' && node.role === 'replica' && node.state === 'fail' && 'cluster down',
   ];
-  return `Node ${node.name}: ${parts.filter(Boolean).join(', ')}`;
+  return `Node ${node.name}: ${[...new Set(parts)].filter(Boolean).join(', ')}`;
 }

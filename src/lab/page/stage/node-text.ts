@@ -2,7 +2,7 @@
 import type { Topic } from '../../../sim/lessons/lesson.js';
 import type { NodeSnapshot } from '../../../sim/playback/types.js';
 import { type Box, boxAt, type MeasureText } from './boxes.js';
-import { fontSizeOf, type Layout } from './layout.js';
+import type { Layout } from './layout.js';
 
 /** The topics that a selected node shows. */
 export const ALL_TOPICS: readonly Topic[] = ['configEpoch', 'currentEpoch', 'keys', 'offset'];
@@ -43,7 +43,7 @@ export function linesOf({ isSmall }: Layout, node: NodeSnapshot, facts: readonly
 /** The factors are the font sizes, line heights and borders of `.node` in stage.css. */
 export function nodeBox(layout: Layout, name: string, lines: readonly string[], measure: MeasureText): Box {
   const { unit, card, isSmall } = layout;
-  const fontSize = fontSizeOf(layout);
+  const { fontSize } = layout;
   const widths = [measure(name, unit * (isSmall ? 1 : 1.3)), ...lines.slice(1).map((line) => measure(line, fontSize))];
   const width = Math.max(2 * card.x, ...widths.map((one) => one + unit * (isSmall ? 0.7 : 1.1)));
   const height = Math.max(2 * card.y, unit * (isSmall ? 1.6 : 2.35) + lines.length * fontSize * 1.15);

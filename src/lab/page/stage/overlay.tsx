@@ -11,7 +11,10 @@ import { shardColour } from './shards.js';
 export function Overlay({ lab, diagram }: { lab?: Lab; diagram: Diagram }): JSX.Element {
   const { nodes, clients, boxes, labels, layout } = diagram;
   return (
-    <div class={`overlay ${layout.isSmall ? 'small' : ''} ${layout.isNarrow ? 'narrow' : ''}`}>
+    <div
+      class={`overlay ${layout.isSmall ? 'small' : ''} ${layout.isNarrow ? 'narrow' : ''}`}
+      style={{ '--label-size': `${layout.fontSize}px` }}
+    >
       {nodes.map((drawn) => (
         <NodeButton key={drawn.node.name} lab={lab} drawn={drawn} />
       ))}

@@ -4,7 +4,7 @@ import { type Box, boxAt, edgeOf, isInside, type MeasureText, overlap, touchesRi
 import { isBackground } from './clients.js';
 import type { Diagram } from './diagram.js';
 import { migrationTargets } from './labels.js';
-import { between, fontSizeOf, type Point } from './layout.js';
+import { between, type Point } from './layout.js';
 import { STYLE_OF } from './packet-styles.js';
 import { along, pathBetween } from './routes.js';
 import { firstWall, isCut, touchesWall } from './walls.js';
@@ -78,7 +78,7 @@ export function packetsOf(
 }
 
 export function nameSizeOf({ layout }: Diagram, isNotable: boolean): number {
-  return fontSizeOf(layout) * (isNotable ? 1.05 : 0.85);
+  return layout.fontSize * (isNotable ? 1.05 : layout.isSmall ? 1 : 0.85);
 }
 
 /** A lesson's scene leaves out the periodic traffic that it is not about, and that of the background clients. */
