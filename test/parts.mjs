@@ -76,9 +76,13 @@ export const PARTS = [
     long: [],
   }),
   part('browser', 'the lab in Chromium', `SEXTET_BROWSER=1 ${VITEST} --maxWorkers 1`, {
-    // One checksum. test/sim/lessons and test/lab play every lesson without a browser.
-    ci: ['e2e/lab/runs -t seed.1.gives'],
+    // One checksum and one edit. test/sim/lessons and test/lab play every lesson without a browser.
+    ci: ['e2e/lab/runs e2e/lab/editor -t seed.1.gives|takes.back'],
     release: ['test/e2e/lab/ test/e2e/cli/lab'],
+    long: [],
+  }),
+  part('browser-firefox', 'a lesson and an exercise in Firefox (downloads it)', ts('firefox/run.mjs'), {
+    release: [''],
     long: [],
   }),
 
