@@ -148,6 +148,7 @@ function jobOf(deployment: Deployment<UpOptions>, earlier: readonly Deployment<U
   const removed = keys && dir.describe()?.fileKeys?.filter((key) => !keys.all.includes(key));
   const options = withRemoval(stated, removed ?? []);
   if (options.dir === DEFAULT_DEV_DIR) directoryOf(options).refuseIfDevelopment(); // it may be in a parent folder
+  if (options.like === null && !options.resets.includes('managed-service')) checkProxy(options, dir);
   checkDurability(options, dir);
   checkRestOptions(options, dir);
   // The first table gets a default port that several want, whichever starts sooner.
@@ -219,6 +220,14 @@ async function findRunning(
     terminal.printError(`Restarted ${found.restarted.join(', ')}. Run "${down}" to stop the cluster.`);
   requireOptionsInEffect(options, dir, down);
   return found;
+}
+
+/** `checkDeployment` knows only the service of the options, and a directory keeps that of an earlier start. */
+function checkProxy({ proxy, proxyPort, rest, restPort }: UpOptions, dir: ClusterDirectory): void {
+  const service = serviceIn(dir);
+  const needsProxy = proxy || proxyPort !== null || (!dir.describe()?.standalone && (rest || restPort !== null));
+  if (needsProxy && service?.isSingleShard)
+    throw new UserError(`${dir.displayPath} imitates ${service.title}, which has no proxy. Connect to its first port.`);
 }
 
 function checkDurability({ durability }: UpOptions, clusterDir: ClusterDirectory): void {

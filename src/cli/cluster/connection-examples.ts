@@ -7,8 +7,6 @@ import type { Address } from '../../client/address.js';
 import type { RunningCluster } from '../../tools/up/cluster.js';
 import { sentinelsOf } from '../../tools/sentinel/local.js';
 import { HOST_NAME } from '../../tools/tls/host-name.js';
-import { isNamed } from '../../tools/tls/local.js';
-import { LOCALHOST } from '../../tools/up/ports.js';
 import { sentinelExamples } from '../sentinel/examples.js';
 import { displayPath } from './shell-command.js';
 import { shellQuote } from '../../tools/shell-quote.js';
@@ -30,7 +28,7 @@ export function connectionExamples(
   const caPath = authority ? displayPath(authority, cwd) : null;
   const sentinelPorts = sentinelsOf(description).map((member) => member.port);
   if (sentinelPorts.length > 0) return sentinelExamples(sentinelPorts, hasPassword, caPath, program);
-  const address = { host: isNamed(dir.firstConfig) ? HOST_NAME : LOCALHOST, port };
+  const address = { host: dir.clientHost, port };
   const flags = [
     ...(description.standalone ? [] : ['-c']),
     `-p ${port}`,

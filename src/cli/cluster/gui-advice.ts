@@ -7,12 +7,14 @@ import type { Status } from './status-report.js';
 interface Access {
   readonly passwordFile: string | null;
   readonly caFile: string | null;
+  /** Default: 127.0.0.1. */
+  readonly host?: string;
 }
 
-export function withGuiAdvice(status: Status, { passwordFile, caFile }: Access): Status {
+export function withGuiAdvice(status: Status, { passwordFile, caFile, host = LOCALHOST }: Access): Status {
   const primary = status.nodes.find(({ line }) => line?.role === 'primary');
   if (primary === undefined) return status;
-  const url = `${caFile === null ? 'redis' : 'rediss'}://${LOCALHOST}:${primary.member.port}`;
+  const url = `${caFile === null ? 'redis' : 'rediss'}://${host}:${primary.member.port}`;
   const notes = [
     `To browse the data, connect a Redis GUI to ${url}${status.isStandalone ? '' : ' in cluster mode'}.`,
     ...(passwordFile === null ? [] : [`The password is set in ${passwordFile}.`]),
@@ -25,5 +27,6 @@ export function localAccessOf(dir: ClusterDirectory): Access {
   const description = dir.describe();
   const access = description && dir.accessOf(description);
   const config = join(dir.displayPath, description?.members[0]?.name ?? '', 'redis.conf');
-  return { passwordFile: access?.password ? config : null, caFile: access?.tlsFiles?.cacert ?? null };
+  const caFile = access?.tlsFiles?.cacert ?? null;
+  return { passwordFile: access?.password ? config : null, caFile, host: dir.clientHost };
 }

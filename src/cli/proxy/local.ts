@@ -100,7 +100,7 @@ export async function applyProxyOptions(
   });
   recordHomePort(dir, 'proxy', options.proxyPort === null && port !== own ? own : undefined);
   if (options.proxyPort !== null) recordNamedPort(dir, options.proxyPort);
-  const address = terminal.paint('bold', `${LOCALHOST}:${port}`);
+  const address = terminal.paint('bold', `${dir.clientHost}:${port}`);
   terminal.print(`\n  Clients without cluster support can use the proxy at ${address}.`);
 }
 

@@ -49,16 +49,19 @@ export interface ClientAcceptor<Client> extends Omit<ConnectionHandlers<Client>,
   disconnected?(client: Client): void;
 }
 
-/** A client that rejects the certificate of a managed service does not say why, so the log names the usual cause. */
+/**
+ * A client that rejects the certificate of a managed service does not say why, so the log names the usual cause. A
+ * client that exits during the handshake can look the same, but usually leaves a reset instead of an end of file.
+ */
 function handshakeReporter(config: Config, note: (text: string) => void): HandshakeOptions['failed'] {
   let hasHinted = false;
   return (reason, hasNamedHost) => {
     note(`Refused a client connection: ${reason}`);
     const name = config.managedService === 'none' ? '' : config.clusterAnnounceHostname;
-    if (hasHinted || hasNamedHost || name === '' || !/eof|certificate|reset/i.test(reason)) return;
+    if (hasHinted || hasNamedHost || name === '' || !/eof|certificate/i.test(reason)) return;
     hasHinted = true;
     note(
-      `The certificate has no IP address, so connect to ${name}. ioredis' Cluster needs ` +
+      `A client may have rejected the certificate, which names only ${name}. ioredis' Cluster needs ` +
         "dnsLookup: (name, done) => done(null, name). redis-py's RedisCluster turns localhost into an IP address, so " +
         'only here it needs ssl_check_hostname=False. [service rule certificate]',
     );

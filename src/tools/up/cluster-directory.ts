@@ -45,8 +45,10 @@ import { rebuildDescription } from './rebuilt-description.js';
 import { withIncludes } from './recovery/includes.js';
 import { sentinelConfig, serversOf } from '../sentinel/local.js';
 import { configuredPrimaryOf, replicaofFor } from './standalone.js';
-import { lacksCertificates, removeCertificates, usesGeneratedCertificates } from '../tls/local.js';
+import { HOST_NAME } from '../tls/host-name.js';
+import { isNamed, lacksCertificates, removeCertificates, usesGeneratedCertificates } from '../tls/local.js';
 import { type TlsClientOptions, tlsOf } from '../tls/secure.js';
+import { LOCALHOST } from './ports.js';
 import { orNull, UserError, withFile } from '../user-error.js';
 import type { ConfRecord } from './user-settings.js';
 
@@ -364,6 +366,11 @@ export class ClusterDirectory {
   get firstConfig(): string {
     const first = this.describe()?.members.find((member) => this.hasConfig(member));
     return (first && this.configOf(first)) ?? '';
+  }
+
+  /** The host that the nodes' certificate accepts. */
+  get clientHost(): string {
+    return isNamed(this.firstConfig) ? HOST_NAME : LOCALHOST;
   }
 
   /** True if the nodes use the generated certificates, and one of those files is missing. */

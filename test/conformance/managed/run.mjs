@@ -114,7 +114,11 @@ async function passes(options, command) {
 
 async function passesQuietly(options, command) {
   const output = await passes(options, command);
-  expect(!/^sextet: (?!No profile matches)/m.test(output), `unexpected warning:\n${output}`);
+  // A call exits without closing its client, which may be in the middle of another TLS handshake.
+  expect(
+    !/^sextet: (?!Refused a client connection|A client may have rejected)/m.test(output),
+    `unexpected warning:\n${output}`,
+  );
 }
 
 await runSuites('managed', ['python3', 'go'], {

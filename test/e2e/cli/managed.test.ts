@@ -66,11 +66,20 @@ test('up runs Serverless from sextet.toml, keeps it through restarts, and drops 
   await sextet('node cache kill node-1');
   expect(await sextet('up --detach')).toMatch(/^0 /);
   expect([await sextet('cli cache GET a'), await sextet('cli cache CLUSTER SLOTS')]).toEqual(['0 1\n', view]);
-  expect(await sextet('status')).toMatch(/^0 /);
+  expect(await sextet('status')).toMatch(/^0 .*rediss:..localhost:/s);
   expect(await sextet('down')).toMatch(/^0 /);
   describe('primaries = 1');
   expect(await sextet('up --detach')).toMatch(/^0 .*Clients need the new tls.ca.crt/s);
   expect(names()).toContain('127.0.0.1');
   expect(await sextet('cli cache KEYS *')).toBe('0 a\n');
   expect(await sextet('cli cache CLUSTER SLOTS')).toMatch(/^0 0\n16383\n127\.0\.0\.1/);
+});
+
+test('a directory keeps its service without --like', async () => {
+  onTestFinished(async () => void (await sextet('down --dir kept')));
+  expect(await sextet('up --dir kept --detach --port 0 --standalone --like elasticache-serverless')).toMatch(/^0 /);
+  await sextet('down --dir kept');
+  expect(await sextet('up --dir kept --detach --proxy')).toMatch(/^1 .*has no proxy/);
+  expect(await sextet('up --dir kept --detach')).toMatch(/^0 /);
+  expect(await sextet('cli --dir kept MGET a b')).toContain('CROSSSLOT');
 });
