@@ -33,4 +33,5 @@ function cachedFilter(...kinds: readonly MarkKind[]): (marks: Marks) => Marks {
 
 export const exchangesIn = cachedFilter('typed', 'answer');
 export const sceneMarksIn = cachedFilter('scene', 'outcome');
-export const verdictsIn = cachedFilter('correct', 'incorrect');
+export const verdictsIn = cachedFilter('correct', 'incorrect', 'unfinished');
+export const breaksIn = cachedFilter('broken');

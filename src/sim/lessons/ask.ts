@@ -86,13 +86,15 @@ export const ASK: Lesson = {
   ],
   question: {
     text: 'Move the three {tea} keys to 7003 by migrating a single slot.',
-    hint: 'Click the node that owns the keys now, and migrate their slot from its panel.',
+    hint: `Click the node that owns the keys now, and move slot ${SLOT} from its panel.`,
+    goal: `slot ${SLOT} and its keys on 7003, with no other slot moved`,
     check(attempt) {
-      const move = attempt.actions.findLast((action) => action.kind === 'move');
-      if (move?.slots.some((slot) => slot !== SLOT))
-        return incorrect(`All {tea} keys are in slot ${SLOT}. Migrate only that slot.`);
+      const { history, actions, now } = attempt;
+      if (history.actions.some((action) => action.kind === 'move' && action.slots.some((slot) => slot !== SLOT)))
+        return incorrect(`You have migrated other slots, but all {tea} keys are in slot ${SLOT}.`);
+      const move = actions.findLast((action) => action.kind === 'move');
       if (move !== undefined && move.to !== '7003') return incorrect(`The slot goes to ${move.to}, not to 7003.`);
-      if (!owns(attempt.now, '7003', SLOT)) return null;
+      if (!owns(now, '7003', SLOT) || nodeOf(now, '7003').keys < 3) return null;
       return correct('Keys move with their slot, so keys with the same hash tag end up on the same node.');
     },
     solution: () => [{ kind: 'move', from: '7002', to: '7003', slots: [SLOT, SLOT] }],

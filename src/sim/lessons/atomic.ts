@@ -1,11 +1,17 @@
 /** A lesson on atomic slot migration in Redis 8. atomic-comparison.ts moves the same slot key by key. */
+import type { Action } from '../playback/types.js';
 import { ATOMIC_AND_KEY_BY_KEY } from './atomic-comparison.js';
 import { correct, errorCode, incorrect, lastCommand } from './checks.js';
 import { FIXED_DURATION, inFlight, lastReplyIs, nodeOf, owns, THREE_PRIMARIES, type, until, visit } from './helpers.js';
-import type { Lesson } from './lesson.js';
+import type { Exchange, Lesson } from './lesson.js';
 
 const SLOT = 3216;
 const IMPORT = `CLUSTER MIGRATION IMPORT ${SLOT} ${SLOT}`;
+const ANY_IMPORT = /^\s*cluster\s+migration\s+import/i;
+
+function isAcceptedImport(command: Exchange): boolean {
+  return command.node === '7003' && ANY_IMPORT.test(command.line) && errorCode(command) === null;
+}
 
 export const ATOMIC: Lesson = {
   name: 'atomic',
@@ -72,14 +78,18 @@ export const ATOMIC: Lesson = {
     text: `Move slot ${SLOT} on to 7003 with one command. Which node must get it?`,
     given: `The command is ${IMPORT}. Click a node to open its console.`,
     hint: 'The node that imports a slot starts the migration.',
+    goal: `one command that moves slot ${SLOT} to 7003`,
     check(attempt) {
-      if (attempt.actions.some(({ kind }) => kind === 'move'))
-        return incorrect('That control migrates key by key. Rewind, and use the console.');
-      const command = lastCommand(attempt, /^cluster\s+migration\s+import/i);
+      const { history, actions, now } = attempt;
+      const hasArrived = owns(now, '7003', SLOT);
+      const movesSlot = (action: Action): boolean =>
+        action.kind === 'move' && action.to === '7003' && action.slots[0] <= SLOT && SLOT <= action.slots[1];
+      if (actions.some(({ kind }) => kind === 'move') || (hasArrived && history.actions.some(movesSlot)))
+        return incorrect('The Move control migrates key by key, with many commands.');
+      const command = lastCommand(attempt, ANY_IMPORT);
       if (command === undefined) return null;
       if (command.node !== '7003') return incorrect('The command goes to the node that is to receive the slot.');
-      if (errorCode(command) !== null) return incorrect(`7003 refused the command. Enter ${IMPORT}.`);
-      if (!owns(attempt.now, '7003', SLOT)) return null;
+      if (!hasArrived || !attempt.commands.some(isAcceptedImport)) return null;
       return correct('The target starts the import. 7003 looked up the owner and fetched the keys itself.');
     },
     solution: () => [type('7003', IMPORT)],

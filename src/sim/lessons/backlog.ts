@@ -4,7 +4,7 @@
  */
 import type { Action, Snapshot, SyncCounts } from '../playback/types.js';
 import type { Lesson } from './lesson.js';
-import { correct, incorrect, killed } from './checks.js';
+import { correct, incorrect, wasKilled } from './checks.js';
 import {
   after,
   inFlight,
@@ -12,6 +12,7 @@ import {
   join,
   kill,
   nodeOf,
+  replicasOf,
   split,
   start,
   THREE_PRIMARIES,
@@ -118,13 +119,17 @@ export const BACKLOG: Lesson = {
   question: {
     text: 'Make 7004 need another full sync from 7001, without overflowing the backlog.',
     hint: 'PSYNC needs a replication ID and an offset. 7004 has no RDB file, so it has them only in memory.',
+    goal: 'a full sync of 7004 from 7001 without an overflow of the backlog',
     check(attempt) {
       const { before, now } = attempt;
-      if (killed(attempt).includes('7001') || !isServingPrimary(now, '7001'))
-        return incorrect('7001 must keep running as the primary. Rewind, and act on 7004.');
-      if (syncsOf(now).partial > syncsOf(before).partial)
+      if (wasKilled(attempt, '7001') || !isServingPrimary(now, '7001'))
+        return incorrect('7001 must keep running as the primary.');
+      if (syncsOf(now).full <= syncsOf(before).full) {
+        if (syncsOf(now).partial <= syncsOf(before).partial) return null;
         return incorrect('7004 still knew its replication ID and offset, so a partial resynchronization was enough.');
-      if (syncsOf(now).full <= syncsOf(before).full) return null;
+      }
+      const other = replicasOf(now, '7001').find(({ name }) => name !== '7004');
+      if (other !== undefined) return incorrect(`7001 has sent a full sync to ${other.name}.`);
       if (nodeOf(now, '7001').offset - nodeOf(before, '7001').offset > BACKLOG_BYTES)
         return incorrect('The stream grew by more than the size of the backlog. Try it without writes.');
       return correct('7004 could not name a position in the history of 7001, so the backlog was of no use.');

@@ -3,7 +3,7 @@
  * the student sees the requests in flight.
  */
 import type { Lesson } from './lesson.js';
-import { correct, incorrect, killed } from './checks.js';
+import { correct, electedAfter, incorrect, standingKills } from './checks.js';
 import {
   after,
   allServe,
@@ -89,12 +89,15 @@ export const ELECTION: Lesson = {
   question: {
     text: 'Kill one node so that 7002 is elected primary again.',
     hint: 'A replica starts an election only when its own primary is marked FAIL.',
+    goal: 'one kill after which 7002 wins an election',
     check(attempt) {
-      const other = killed(attempt).find((name) => name !== '7005');
-      if (other !== undefined) return incorrect(`${other} is not the primary of 7002. Start it and try again.`);
-      if (!isServingPrimary(attempt.now, '7002')) return null;
-      const [before, after] = [nodeOf(attempt.before, '7005'), nodeOf(attempt.now, '7002')];
-      return correct(`7002 won. Its config epoch ${after.configEpoch} beats the ${before.configEpoch} of 7005.`);
+      const kills = standingKills(attempt);
+      const other = kills.find(({ name, before }) => !replicates(before, '7002', name));
+      if (other !== undefined) return incorrect(`${other.name} is not the primary of 7002.`);
+      const [only] = kills;
+      if (only === undefined || electedAfter(only, attempt) !== '7002') return null;
+      const [old, winner] = [nodeOf(only.before, only.name), nodeOf(attempt.now, '7002')];
+      return correct(`7002 won. Its config epoch ${winner.configEpoch} beats the ${old.configEpoch} of ${old.name}.`);
     },
     solution: () => [kill('7005')],
   },

@@ -3,7 +3,7 @@
  * data in this case, and the final exercise reproduces that loss.
  */
 import type { Lesson } from './lesson.js';
-import { correct, incorrect, killed } from './checks.js';
+import { correct, incorrect, wasKilled } from './checks.js';
 import {
   inFlight,
   isServingPrimary,
@@ -67,14 +67,16 @@ export const EMPTY: Lesson = {
   question: {
     text: 'Reproduce what Redis 7.0 does: make both nodes lose the three keys with one restart.',
     given: 'CONFIG SET cluster-replica-no-failover yes keeps a node from taking over.',
-    hint: 'Enter CONFIG SET cluster-replica-no-failover yes on the replica. Then restart its primary.',
+    hint: 'Enter CONFIG SET cluster-replica-no-failover yes on the replica. Then kill and start its primary.',
+    goal: 'one restart that leaves both 7001 and 7004 empty',
     check(attempt) {
-      const { before, now } = attempt;
-      if (killed(attempt).includes('7001')) return incorrect('7001 is the replica. Keep it running.');
-      if (isServingPrimary(now, '7001') && !isServingPrimary(before, '7001'))
-        return incorrect('7001 took over and saved the keys. Rewind, and disable its failover first.');
+      const { history, now } = attempt;
+      if (wasKilled(attempt, '7001')) return incorrect('7001 is the replica, and it must keep running.');
+      if (isServingPrimary(now, '7001')) return incorrect('7001 took over and saved the keys.');
       const isEmpty = (name: string): boolean => nodeOf(now, name).life === 'runs' && nodeOf(now, name).keys === 0;
-      if (!killed(attempt).includes('7004') || !isEmpty('7001') || !isEmpty('7004')) return null;
+      if (!isEmpty('7001') || !isEmpty('7004')) return null;
+      if (!history.kills.some(({ name, before }) => name === '7004' && nodeOf(before, name).keys > 0))
+        return incorrect('The keys are gone, but no restart erased them.');
       return correct('The replica copied the empty primary. Replication does not replace persistence.');
     },
     solution: () => [type('7001', 'CONFIG SET cluster-replica-no-failover yes'), kill('7004'), start('7004')],

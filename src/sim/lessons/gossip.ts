@@ -3,8 +3,8 @@
  * migrated slots.
  */
 import type { Lesson } from './lesson.js';
-import { correct, incorrect, killed } from './checks.js';
-import { FIXED_DURATION, inFlight, nodeOf, owns, THREE_PRIMARIES, type, until } from './helpers.js';
+import { correct, incorrect, wasKilled } from './checks.js';
+import { FIXED_DURATION, inFlight, owns, THREE_PRIMARIES, type, until } from './helpers.js';
 
 export const GOSSIP: Lesson = {
   name: 'gossip',
@@ -74,13 +74,16 @@ export const GOSSIP: Lesson = {
   question: {
     text: 'Make the other nodes suspect that 7003 has failed, without killing it.',
     hint: 'Nodes judge each other only by heartbeats. Click 7003 to see what you can do to it.',
+    goal: 'most nodes to suspect 7003 while it is alive',
     check(attempt) {
-      if (killed(attempt).includes('7003')) return incorrect('7003 must stay alive. Start it and try again.');
+      if (wasKilled(attempt, '7003')) return incorrect('7003 was killed, so a suspicion would be justified.');
       const { now, actions } = attempt;
-      const isSuspected = now.nodes.some(({ suspects, failed }) => [...suspects, ...failed].includes('7003'));
-      if (isSuspected && nodeOf(now, '7003').life !== 'dead')
+      const others = now.nodes.filter(({ name }) => name !== '7003');
+      const suspecting = others.filter(({ suspects, failed }) => [...suspects, ...failed].includes('7003'));
+      if (suspecting.length > others.length / 2)
         return correct('Its PONG is 2.5 seconds overdue. A silent node looks exactly like a dead one.');
-      if (!actions.some(({ kind }) => kind === 'resume')) return null;
+      const last = actions.at(-1);
+      if (last?.kind !== 'resume' || last.node !== '7003' || suspecting.length > 0) return null;
       return incorrect('The pause was shorter than the node timeout of 2.5 seconds. Try a longer one.');
     },
     solution: () => [{ kind: 'pause', node: '7003' }],

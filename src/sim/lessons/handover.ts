@@ -2,8 +2,8 @@
  * A lesson on a manual failover that loses no writes while clients keep writing. The old primary is then stopped for
  * maintenance, which is the usual purpose of a manual failover.
  */
-import type { Lesson } from './lesson.js';
-import { correct, incorrect, killed, lastCommand } from './checks.js';
+import type { History, Lesson } from './lesson.js';
+import { correct, incorrect, lastCommand, wasKilled } from './checks.js';
 import {
   after,
   allServe,
@@ -18,6 +18,16 @@ import {
   type,
   until,
 } from './helpers.js';
+
+const FAILOVER = /^cluster\s+failover/i;
+
+/** Returns the accepted failovers, from a node's panel or from its console. */
+function failoversIn({ actions, commands }: Pick<History, 'actions' | 'commands'>): { node: string; how: string }[] {
+  const typed = commands
+    .filter(({ line, reply }) => FAILOVER.test(line.trim()) && reply === 'OK')
+    .map(({ node, line }) => ({ node, how: /force|takeover/i.exec(line)?.[0] ?? 'PLAIN' }));
+  return [...actions.filter((action) => action.kind === 'failover'), ...typed];
+}
 
 export const HANDOVER: Lesson = {
   name: 'handover',
@@ -89,19 +99,20 @@ export const HANDOVER: Lesson = {
   question: {
     text: 'Make 7001 the primary again without risking a write. Which node must get the command?',
     hint: 'CLUSTER FAILOVER goes to the node that is to be promoted.',
+    goal: 'a manual failover that promotes 7001 and risks no write',
     check(attempt) {
-      const command = lastCommand(attempt, /^cluster\s+failover/i);
-      const isForced =
-        /force|takeover/i.test(command?.line ?? '') ||
-        attempt.actions.some((action) => action.kind === 'failover' && action.how !== 'PLAIN');
-      if (isForced || killed(attempt).length > 0)
-        return incorrect(
-          'That does not wait for the replica to catch up, so it can lose writes. Rewind and try again.',
-        );
-      if (command !== undefined && command.node !== '7001')
-        return incorrect('CLUSTER FAILOVER goes to the replica that is to be promoted.');
-      if (!isServingPrimary(attempt.now, '7001')) return null;
-      return correct('The replica starts a manual failover. 7004 paused writes until 7001 had all of them.');
+      const { history, now } = attempt;
+      const modes = failoversIn(history).flatMap(({ node, how }) => (node === '7001' ? [how] : []));
+      if (modes.some((how) => how !== 'PLAIN'))
+        return incorrect('FORCE and TAKEOVER do not wait for the replica to catch up, so they can lose writes.');
+      const isPromoted = isServingPrimary(now, '7001');
+      const hasFailed = history.turns.some(({ text }) => text === 'marks 7004 as FAIL');
+      if (isPromoted && (hasFailed || wasKilled(attempt, '7004')))
+        return incorrect('7001 replaced a failed primary. Such a failover can lose the last writes.');
+      if (isPromoted && modes.length > 0)
+        return correct('The replica starts a manual failover. 7004 paused writes until 7001 had all of them.');
+      const target = lastCommand(attempt, FAILOVER)?.node ?? failoversIn(attempt).at(-1)?.node ?? '7001';
+      return target === '7001' ? null : incorrect('CLUSTER FAILOVER goes to the replica that is to be promoted.');
     },
     solution: () => [type('7001', 'CLUSTER FAILOVER')],
   },

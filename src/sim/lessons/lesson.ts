@@ -4,7 +4,7 @@
  *
  *   scene 1 ──until──▶ scene 2 ──until──▶ … ──▶ question ──the student acts──▶ check ──▶ correct
  *                                                  ▲                             │
- *                                                  └───────── incorrect ─────────┘
+ *                                                  └── incorrect or unfinished ──┘
  *
  * Playback pauses once in each scene, at its outcome: the moment at which the diagram shows what the headline says.
  *
@@ -62,19 +62,39 @@ export interface Term {
   readonly definition: string;
 }
 
-/** What has happened since the question was asked, or since the last incorrect answer. */
+/** What has happened since the question was asked, or since the last `incorrect` verdict. */
 export interface Attempt {
   /** The state just before the student's first action. */
   readonly before: Snapshot;
   readonly now: Snapshot;
-  /** The student's actions, without the refused ones. The list is never empty. */
+  /** The student's actions, without the refused ones. */
   readonly actions: readonly Action[];
-  /** The commands that the student has entered in a console, once they have a reply. */
+  /** The student's commands, once they have a reply. */
   readonly commands: readonly Exchange[];
+  readonly history: History;
+}
+
+/** Everything since the question was asked. A verdict undoes nothing, so an earlier mistake can spoil an attempt. */
+export interface History {
+  readonly actions: readonly Action[];
+  readonly commands: readonly Exchange[];
+  readonly kills: readonly Kill[];
+  /** The state transitions of the nodes. */
+  readonly turns: readonly Mark[];
+}
+
+/** A node has stopped, because of the Kill button or a command such as SHUTDOWN. */
+export interface Kill {
+  readonly name: string;
+  /** The last state in which the node ran. */
+  readonly before: Snapshot;
 }
 
 export interface Exchange {
+  /** The node that replied. */
   readonly node: string;
+  /** `redirected` is a request of the cluster client that first went to another node. */
+  readonly via: 'console' | 'client' | 'redirected';
   readonly line: string;
   /** The reply as redis-cli prints it. */
   readonly reply: string;
@@ -92,7 +112,9 @@ export interface LessonQuestion {
   readonly given?: string;
   /** Shown only after an incorrect answer, or on request. */
   readonly hint: string;
-  /** Returns null while the outcome is open. The verdict is recorded as a `correct` or `incorrect` mark. */
+  /** Completes "The question still asks for …" in every verdict but the correct one. */
+  readonly goal: string;
+  /** Recognizes the goal and the typical mistakes. For anything else it returns null, and `QuestionChecker` judges. */
   readonly check: (attempt: Attempt) => Verdict | null;
   /** Returns a correct answer for the state in which the question is asked. */
   readonly solution: (snapshot: Snapshot) => readonly Action[];

@@ -3,15 +3,15 @@
  * and so on.
  */
 import type { Lesson } from './lesson.js';
-import { correct, incorrect, killed } from './checks.js';
+import { correct, electedAfter, incorrect, standingKills } from './checks.js';
 import {
   after,
   allServe,
   FIXED_DURATION,
-  isServingPrimary,
   kill,
   lastReplyIs,
   nodeOf,
+  replicasOf,
   replicates,
   THREE_PRIMARIES,
   type,
@@ -89,12 +89,17 @@ export const MEETING: Lesson = {
   question: {
     text: 'Only one primary can fail without a permanent outage. Kill it.',
     hint: 'Click a node, then Kill. Look at which primary has a replica.',
+    goal: 'the kill of a primary that the cluster survives',
     check(attempt) {
-      const other = killed(attempt).find((name) => name !== '7001');
-      if (other === '7004') return incorrect('7004 is a replica, not a primary. Start it and try again.');
-      if (other !== undefined) return incorrect(`${other} has no replica to take its slots. Start it and try again.`);
-      if (!isServingPrimary(attempt.now, '7004')) return null;
-      return correct('7001 was the only primary with a replica. 7004 has taken over its slots.');
+      const kills = standingKills(attempt);
+      for (const { name, before } of kills) {
+        if (nodeOf(before, name).role === 'replica') return incorrect(`${name} is a replica, not a primary.`);
+        if (replicasOf(before, name).length === 0) return incorrect(`${name} has no replica to take its slots.`);
+      }
+      const [only] = kills;
+      const promoted = only && electedAfter(only, attempt);
+      if (!promoted) return null;
+      return correct(`${only.name} was the only primary with a replica. ${promoted} has taken over its slots.`);
     },
     solution: () => [kill('7001')],
   },

@@ -88,13 +88,14 @@ export const PROXY: Lesson = {
   question: {
     text: 'Unmask the cluster: send the proxy a command that fails with CROSSSLOT.',
     hint: 'Use the console of 7777. moon and city are on different nodes. Which commands must change both at once?',
-    check({ commands }) {
-      const command = commands.at(-1);
+    goal: 'a CROSSSLOT error from the proxy',
+    check(attempt) {
+      const command = attempt.commands.at(-1);
       if (command === undefined) return null;
       if (command.node !== PROXY_NODE) return incorrect(`${command.node} is a cluster node. Send the command to 7777.`);
       if (errorCode(command) === 'CROSSSLOT')
         return correct('That command must be atomic, so the proxy cannot split it. Its keys still need a hash tag.');
-      if (errorCode(command) !== null) return incorrect('That is another error. Read the reply and try again.');
+      if (errorCode(command) !== null) return null;
       return incorrect('The proxy could route or split that command. Try one that moves data between two keys.');
     },
     solution: () => [type(PROXY_NODE, 'RENAME moon city')],

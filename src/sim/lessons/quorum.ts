@@ -1,6 +1,6 @@
 /** The partition of the split brain lesson under `durability quorum`, beside the same run without it. */
 import type { Mark } from '../playback/types.js';
-import { correct, incorrect, killed } from './checks.js';
+import { correct, incorrect, reaches } from './checks.js';
 import {
   after,
   FIXED_DURATION,
@@ -122,13 +122,21 @@ export const QUORUM: Lesson = {
   question: {
     text: 'Make the shard stop serving, with 7001 running and able to reach a majority.',
     hint: '7001 has left the in-sync set. Kill 7004 before you resume 7001.',
+    goal: 'a shard without a primary, while 7001 runs and reaches a majority',
     check(attempt) {
-      const replica = nodeOf(attempt.now, '7001');
-      if (replica.life === 'dead') return incorrect('Keep 7001 running. Rewind and try again.');
+      const { now } = attempt;
+      const replica = nodeOf(now, '7001');
+      if (replica.life === 'dead') return incorrect('7001 is down.');
       if (replica.life === 'paused') return null;
-      if (!killed(attempt).includes('7004'))
-        return incorrect('7004 still runs, so 7001 catches up and rejoins the in-sync set. Rewind and try again.');
-      if (replica.role === 'primary') return incorrect('7001 has become the primary. Rewind and try again.');
+      if (replica.role === 'primary') return incorrect('7001 has become the primary.');
+      // After its pause, 7001 can have an old record.
+      const [record] = now.nodes
+        .flatMap(({ records = [] }) => records.filter(({ shard }) => shard === replica.shard))
+        .sort((a, b) => b.term - a.term || b.version - a.version);
+      if (record?.inSync.includes('7001'))
+        return incorrect('7001 has caught up with 7004 and rejoined the in-sync set, so it can be elected.');
+      const reached = now.nodes.filter(({ name }) => reaches(now, '7001', name)).map(({ name }) => name);
+      if (reached.includes('7004') || reached.length <= now.nodes.length / 2) return null;
       if (!replica.failed.includes('7004') || replica.election !== null) return null;
       return correct(
         '7001 is not in the in-sync set, so it cannot be elected. The shard stops rather than lose a write.',

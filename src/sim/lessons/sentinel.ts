@@ -1,7 +1,7 @@
 /** A lesson on a failover by Sentinel. sentinel-comparison.ts runs the same steps in a cluster. */
 import type { NodeSnapshot, Snapshot } from '../playback/types.js';
 import { correct, incorrect } from './checks.js';
-import { after, FIXED_DURATION, kill, nodeOf, start, THREE_PRIMARIES, until, visit } from './helpers.js';
+import { after, FIXED_DURATION, kill, nodeOf, replicasOf, start, THREE_PRIMARIES, until, visit } from './helpers.js';
 import type { Lesson } from './lesson.js';
 import { SENTINEL_AND_CLUSTER } from './sentinel-comparison.js';
 
@@ -103,13 +103,15 @@ export const SENTINEL: Lesson = {
   question: {
     text: 'Kill the primary and as few sentinels as it takes to prevent a failover.',
     hint: 'Kill the sentinels first. Each step of a failover needs two of the three.',
-    check({ now }) {
+    goal: 'a dead primary, and the fewest dead sentinels that prevent its failover',
+    check(attempt) {
+      const { now, history } = attempt;
       const [primary, sentinels] = [primaryOf(now), runningSentinels(now)];
-      if (sentinels.length === 0) return incorrect('You do not need to kill all three. Start one and try again.');
-      if (sentinels.length > 1 && sentinels.some(({ failed }) => failed.length > 0))
-        return incorrect('Two sentinels are a quorum, so a failover begins. Rewind and try again.');
+      if (sentinels.length === 0) return incorrect('You do not need to kill all three sentinels.');
+      if (history.turns.some(({ text }) => text.endsWith('as ODOWN')))
+        return incorrect('Two sentinels are a quorum, so a failover has begun.');
       const isBlocked = sentinels.length === 1 && sentinels.every(({ suspects }) => suspects.includes(primary));
-      if (!isBlocked || nodeOf(now, primary).life !== 'dead') return null;
+      if (!isBlocked || nodeOf(now, primary).life !== 'dead' || replicasOf(now, primary).length < 2) return null;
       return correct('The last sentinel sees SDOWN but has no quorum, although both replicas are healthy.');
     },
     solution: (snapshot) => ['26380', '26381', primaryOf(snapshot)].map(kill),

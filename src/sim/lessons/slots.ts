@@ -67,15 +67,17 @@ export const SLOTS: Lesson = {
   question: {
     text: 'MSET cart full total 20 fails with CROSSSLOT. Rename the keys so that one MSET sets both.',
     hint: 'Click a node and enter the command in its console. Both keys need the same hash tag.',
+    goal: 'one MSET that sets two keys',
     check(attempt) {
       const mset = lastCommand(attempt, /^mset\s/i);
       if (mset === undefined) return null;
       const code = errorCode(mset);
       if (code === 'CROSSSLOT') return incorrect('The keys are in different slots. Give both the same tag in braces.');
       if (code === 'MOVED') return incorrect(`Nearly: ${redirectTarget(mset)} owns that slot. Send the command there.`);
-      const [, ...pairs] = mset.line.trim().split(/\s+/);
-      const keys = new Set(pairs.filter((_, i) => i % 2 === 0));
-      if (code !== null || keys.size < 2) return incorrect('Set two different keys: MSET key value key value.');
+      if (mset.reply !== 'OK') return null;
+      const [, ...pairs] = mset.line.match(/"[^"]*"|'[^']*'|\S+/g) ?? [];
+      const keys = new Set(pairs.filter((_, i) => i % 2 === 0).map((key) => key.replace(/^["']|["']$/g, '')));
+      if (keys.size < 2) return incorrect('That MSET set only one key.');
       return correct('Both keys hash to the same slot, so one node can set them atomically.');
     },
     solution: () => [type('7002', 'MSET {user:1}:cart full {user:1}:total 20')],

@@ -69,11 +69,14 @@ export const SPARE: Lesson = {
   question: {
     text: 'Which node has the key moon now? Read it there, without a redirection.',
     hint: 'Find the replica that changed its shard, and enter GET moon in its console.',
+    goal: 'a GET moon that returns the value without a redirection',
     check(attempt) {
-      const get = lastCommand(attempt, /^get\s+"?moon"?$/i);
+      const get = lastCommand(attempt, /^get\s+["']?moon["']?$/i);
       if (get === undefined) return null;
-      if (errorCode(get) !== null) return incorrect(`${get.node} does not serve this key. Read its reply.`);
-      return correct(`${get.node} began in another shard. Without replica migration, the key would be lost.`);
+      if (get.via === 'redirected') return incorrect('The client was redirected to another node.');
+      if (errorCode(get) === 'MOVED') return incorrect(`${get.node} does not serve this key. Read its reply.`);
+      if (!get.reply.startsWith('"')) return null;
+      return correct('The key survived on a replica from another shard. Without replica migration, it would be lost.');
     },
     solution: (snapshot) =>
       snapshot.nodes.filter(({ name }) => owns(snapshot, name, 0)).map(({ name }) => type(name, 'GET moon')),

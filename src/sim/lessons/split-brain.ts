@@ -4,7 +4,7 @@
  */
 import type { NodeSnapshot } from '../playback/types.js';
 import type { Lesson } from './lesson.js';
-import { correct, incorrect, killed } from './checks.js';
+import { correct, incorrect, reaches, standingKills } from './checks.js';
 import {
   after,
   FIXED_DURATION,
@@ -97,13 +97,16 @@ export const SPLIT_BRAIN: Lesson = {
   question: {
     text: 'Partition the network so that 7004 is cut off and the majority cannot replace it.',
     hint: 'Drag a line across the diagram. The majority can only promote a replica that is on its side.',
+    goal: 'a partition that leaves 7004 in a minority, with no node to replace it',
     check(attempt) {
-      const { before, now } = attempt;
-      if (killed(attempt).length > 0) return incorrect('Use a partition, and keep all nodes running.');
-      if (isServingPrimary(now, '7001') && !isServingPrimary(before, '7001'))
-        return incorrect('7001 was on the side of the majority, which elected it. Rewind and try again.');
-      const hasLostShard = ({ failed }: NodeSnapshot): boolean => SHARD.every((name) => failed.includes(name));
-      if (nodeOf(now, '7004').state === 'ok' || !now.nodes.some(hasLostShard)) return null;
+      const { now } = attempt;
+      if (standingKills(attempt).length > 0) return incorrect('Use a partition, and keep all nodes running.');
+      if (!now.ways.some(({ isCut }) => isCut)) return null;
+      if (isServingPrimary(now, '7001')) return incorrect('7001 was on the side of the majority, which elected it.');
+      if (nodeOf(now, '7004').state === 'ok' || SHARD.some((name) => nodeOf(now, name).life !== 'runs')) return null;
+      const hasLostShard = ({ name, failed }: NodeSnapshot): boolean =>
+        isServingPrimary(now, name) && SHARD.every((node) => failed.includes(node) && !reaches(now, name, node));
+      if (!now.nodes.some(hasLostShard)) return null;
       return correct('7004 and its replica are a minority, and the majority has no copy. No node serves their slots.');
     },
     solution: () => split(SHARD, ['7002', '7003', '7005', '7006']),

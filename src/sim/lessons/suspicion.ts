@@ -3,7 +3,7 @@
  * being cleared.
  */
 import type { Lesson } from './lesson.js';
-import { correct, incorrect, killed } from './checks.js';
+import { correct, incorrect, standingKills } from './checks.js';
 import { allServe, FIXED_DURATION, join, kill, nodeOf, split, THREE_PRIMARIES, type, until } from './helpers.js';
 
 export const SUSPICION: Lesson = {
@@ -78,15 +78,17 @@ export const SUSPICION: Lesson = {
   ],
   question: {
     text: 'Kill nodes so that they are marked PFAIL but can never be marked FAIL.',
-    hint: 'FAIL needs reports from two of the three primaries. Each report takes a node timeout.',
+    hint: 'FAIL needs reports from two of the three primaries. Each report takes a node timeout, so be quick.',
+    goal: 'dead nodes that stay PFAIL for good',
     check(attempt) {
-      if (killed(attempt).length === 0) return null;
-      const running = attempt.now.nodes.filter(({ life }) => life !== 'dead');
-      const [survivor] = running;
-      if (survivor === undefined) return incorrect('No node is left to mark the others. Start them and try again.');
-      const failed = survivor.failed.find((name) => killed(attempt).includes(name));
-      if (failed !== undefined) return incorrect(`Two primaries agreed, so ${failed} is FAIL. Start it and try again.`);
-      if (running.length > 1 || survivor.suspects.length < 2) return null;
+      const dead = standingKills(attempt).map(({ name }) => name);
+      const survivors = attempt.now.nodes.filter(({ life, slots }) => life !== 'dead' && slots.length > 0);
+      const [survivor] = survivors;
+      if (survivor === undefined) return incorrect('No primary is left to mark the others.');
+      const failed = dead.find((name) => survivor.failed.includes(name));
+      if (failed !== undefined) return incorrect(`Two primaries had time to agree, so ${failed} is FAIL.`);
+      if (survivors.length > 1 || dead.length < 2 || dead.some((name) => !survivor.suspects.includes(name)))
+        return null;
       return correct(`${survivor.name} suspects both nodes, but one primary of three is not a quorum.`);
     },
     solution: () => [kill('7001'), kill('7003')],

@@ -1,7 +1,7 @@
 /** A lesson in which two replicas request votes in the same epoch and each gets half of the votes. */
 import type { Snapshot } from '../playback/types.js';
 import type { Lesson } from './lesson.js';
-import { correct, incorrect, killed } from './checks.js';
+import { correct, electedAfter, incorrect, standingKills } from './checks.js';
 import {
   after,
   FIXED_DURATION,
@@ -92,16 +92,16 @@ export const TIE: Lesson = {
   question: {
     text: 'Kill one node to cause an election that cannot end in a split vote.',
     hint: 'A split vote needs two candidates. Count the running replicas of each primary.',
+    goal: 'one kill that starts an election with a single candidate',
     check(attempt) {
-      const { before, now } = attempt;
-      const [name] = killed(attempt);
-      if (name === undefined) return null;
-      const [candidate, ...rivals] = replicasOf(before, name);
-      if (candidate === undefined) return incorrect(`${name} has no replica to elect. Start it and try again.`);
-      if (rivals.length > 0)
-        return incorrect(`${name} has several replicas, which can split the vote. Start it again.`);
-      if (!isServingPrimary(now, candidate.name)) return null;
-      return correct(`${candidate.name} was the only candidate, so it got every vote.`);
+      const [only, another] = standingKills(attempt);
+      if (only === undefined) return null;
+      if (another !== undefined) return incorrect(`Both ${only.name} and ${another.name} are down.`);
+      const { length } = replicasOf(only.before, only.name);
+      if (length === 0) return incorrect(`${only.name} has no replica to elect.`);
+      if (length > 1) return incorrect(`${only.name} has several replicas, which can split the vote.`);
+      const winner = electedAfter(only, attempt);
+      return winner === undefined ? null : correct(`${winner} was the only candidate, so it got every vote.`);
     },
     solution: (snapshot) => CANDIDATES.filter((name) => isServingPrimary(snapshot, name)).map(kill),
   },

@@ -17,6 +17,9 @@ import {
   visit,
 } from './helpers.js';
 
+/** The common write commands of each data type. */
+const WRITE = /^\s*(\w*(set|incr|decr|push|add|del)\w*|append|unlink)\s/i;
+
 export const WAIT: Lesson = {
   name: 'wait',
   title: 'Asynchronous replication and WAIT',
@@ -82,14 +85,20 @@ export const WAIT: Lesson = {
   question: {
     text: 'Make a write on 7004 for which WAIT returns 1.',
     hint: '7004 needs a running replica that can reach it. Then enter SET moon new and WAIT 1 500.',
+    goal: 'a write on 7004, and then a WAIT there that returns 1',
     check(attempt) {
       const wait = lastCommand(attempt, /^wait\s/i);
       if (wait === undefined) return null;
-      if (wait.node !== '7004' || errorCode(wait) !== null) return incorrect('Enter WAIT 1 500 on 7004.');
+      if (wait.node !== '7004') return incorrect(`${wait.node} counts only its own replicas.`);
       if (wait.reply === '(integer) 0')
         return incorrect('No replica has the write. Is 7001 running, and is its link to 7004 restored?');
-      const hasWritten = attempt.commands.some(({ node, reply }) => node === '7004' && reply === 'OK');
-      if (!hasWritten) return incorrect('WAIT confirms earlier writes. Enter SET moon new first.');
+      if (!wait.reply.startsWith('(integer)')) return null;
+      const { commands } = attempt.history;
+      const hasWritten = commands
+        .slice(0, commands.indexOf(wait))
+        .some((one) => one.node === '7004' && one.via === wait.via && WRITE.test(one.line) && errorCode(one) === null);
+      if (!hasWritten)
+        return incorrect('WAIT confirms the earlier writes of its connection. Enter SET moon new first.');
       return correct('7001 is now the replica of 7004, and it has acknowledged your write.');
     },
     solution: () => [

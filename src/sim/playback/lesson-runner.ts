@@ -7,11 +7,13 @@
  * The outcome of each scene is recorded as an `outcome` mark. It is checked more often, because a packet can be in
  * flight for less than 100 ms.
  *
- * A scene that times out aborts the lesson. This happens when the user changes the run so that the condition can no
- * longer be met.
+ * A `broken` mark records that the student has changed the cluster during a scene. The script still goes on, because
+ * links replay it. A scene that times out is broken too, and ends the lesson.
  */
 import type { Lesson } from '../lessons/lesson.js';
-import { QuestionChecker } from './question-checker.js';
+import { type ActionRunner, describeAction } from './actions/action-runner.js';
+import { onlyReads } from './actions/only-reads.js';
+import { QuestionChecker } from './question/checker.js';
 import { TICK_MS } from './recording/flights.js';
 import type { Recording } from './recording/recording.js';
 import type { Action } from './types.js';
@@ -29,14 +31,25 @@ export class LessonRunner {
   private sinceMs = 0;
   private isOver = false;
   private hasOutcome = true;
+  private outcomeAtMs = -1;
   /** Null until the question has been asked. */
-  checker: QuestionChecker | null = null;
+  private checker: QuestionChecker | null = null;
 
   constructor(
     private readonly lesson: Lesson,
     private readonly recording: Recording,
-    private readonly act: (action: Action) => void,
+    private readonly actions: ActionRunner,
+    private readonly nodeTimeoutMs: number,
   ) {}
+
+  /** Applies an action of the student, which either answers the question or interferes with a scene. */
+  studentActs(atMs: number, action: Action): void {
+    // The instant of the last outcome belongs to its scene, even if the question starts at the same time.
+    const checker = atMs > this.outcomeAtMs ? this.checker : null;
+    if (checker !== null) return checker.follow(atMs, action, () => this.actions.do(action));
+    if (!this.actions.do(action) || onlyReads(action)) return;
+    this.recording.mark('broken', null, `Your action has changed the scene: ${describeAction(action)}.`);
+  }
 
   /** True while the current scene has not reached its outcome. */
   get isObserving(): boolean {
@@ -47,11 +60,13 @@ export class LessonRunner {
   observe(atMs: number): void {
     if (!this.isObserving) return;
     const { until, shows = until } = this.lesson.scenes[this.scene]!;
-    if (shows(this.recording.snapshot(atMs), atMs - this.sinceMs)) this.markOutcome();
+    if (shows(this.recording.snapshot(atMs), atMs - this.sinceMs)) this.markOutcome(atMs);
   }
 
-  private markOutcome(): void {
-    if (!this.hasOutcome) this.recording.mark('outcome', null, String(this.scene));
+  private markOutcome(atMs: number): void {
+    if (this.hasOutcome) return;
+    this.recording.mark('outcome', null, String(this.scene));
+    this.outcomeAtMs = atMs;
     this.hasOutcome = true;
   }
 
@@ -64,15 +79,11 @@ export class LessonRunner {
     if (scene === undefined || scene.until(this.recording.snapshot(atMs), lastedMs)) return this.next(atMs);
     if (lastedMs < scene.withinMs) return;
     this.isOver = true;
-    this.recording.mark(
-      'refusal',
-      null,
-      `the lesson was aborted: scene ${this.scene} did not finish within ${lastedMs} ms`,
-    );
+    this.recording.mark('broken', null, `Step ${this.scene + 1} did not reach its outcome in ${lastedMs / 1000} s.`);
   }
 
   private next(atMs: number): void {
-    this.markOutcome();
+    this.markOutcome(atMs);
     this.hasOutcome = false;
     this.scene++;
     this.sinceMs = atMs;
@@ -80,7 +91,7 @@ export class LessonRunner {
     const scene = this.lesson.scenes[this.scene];
     if (scene === undefined) {
       this.isOver = true;
-      this.checker = new QuestionChecker(this.lesson.question, this.recording);
-    } else for (const action of scene.actions) this.act(action);
+      this.checker = new QuestionChecker(this.lesson.question, this.recording, this.nodeTimeoutMs);
+    } else for (const action of scene.actions) this.actions.do(action);
   }
 }

@@ -76,10 +76,12 @@ export class ScenarioRun {
     this.recording = new Recording(this.sim, () => this.now, { service, followedKey });
     this.workload = new Workload(this.sim, this.recording, substitute(scenario, this, options.answerer));
     this.actionRunner = new ActionRunner(this.sim, this.recording, this.workload, () => this.addMachine());
-    this.lessonRunner =
-      lesson === undefined ? null : new LessonRunner(lesson, this.recording, (action) => this.actionRunner.do(action));
     this.clients = scenario.clients;
     this.conf = [...CONF, ...(options.lua === null ? NO_SCRIPTS : []), ...scenario.conf];
+    this.lessonRunner =
+      lesson === undefined
+        ? null
+        : new LessonRunner(lesson, this.recording, this.actionRunner, nodeTimeoutIn(this.conf));
     if (!scenario.sentinels) this.startCluster(scenario);
     service?.start(this.sim, scenario, this.conf);
     this.runTo(0);
@@ -126,8 +128,8 @@ export class ScenarioRun {
   }
 
   private applyStep({ atMs, action }: Step): void {
-    const before = this.recording.snapshot(atMs);
-    if (this.actionRunner.do(action)) this.lessonRunner?.checker?.acted(action, before);
+    if (this.lessonRunner === null) this.actionRunner.do(action);
+    else this.lessonRunner.studentActs(atMs, action);
   }
 
   private observe(atMs: number): void {
@@ -149,6 +151,10 @@ export class ScenarioRun {
   checksum(atMs: number): string {
     return this.checksums[Math.floor(atMs / TICK_MS)] ?? '';
   }
+}
+
+function nodeTimeoutIn(conf: readonly string[]): number {
+  return Number(/\d+/.exec(conf.findLast((line) => line.startsWith('cluster-node-timeout '))!));
 }
 
 function serviceFor(scenario: Scenario, { services = {} }: PlaybackOptions): Service | undefined {

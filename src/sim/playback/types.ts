@@ -308,6 +308,10 @@ export type MarkKind =
   /** The verdict on the student's answer to the lesson's question. The text explains the verdict. */
   | 'correct'
   | 'incorrect'
+  /** The verdict on an answer that has neither reached the goal nor made a known mistake. */
+  | 'unfinished'
+  /** The lesson's text may be untrue from here on, because the student has changed a scene. The text says how. */
+  | 'broken'
   /** In an exercise, the student's function gave a different answer than sextet's rule. */
   | 'decision'
   /** An acknowledged write was lost. */

@@ -1,4 +1,6 @@
 /** Runs a lesson to its end, then lets a test inspect each scene and answer the question. */
+import { verdictsIn } from '../../../src/lab/page/marks.js';
+import { askedAt } from '../../../src/lab/page/story/progress.js';
 import type { Lesson } from '../../../src/sim/lessons/lesson.js';
 import { LESSONS } from '../../../src/sim/lessons/table.js';
 import { Playback } from '../../../src/sim/playback/playback.js';
@@ -19,6 +21,7 @@ export class LessonDriver {
     this.playback = this.open();
     const longestMs = this.lesson.scenes.reduce((sum, { withinMs }) => sum + withinMs + TICK_MS, 0);
     while (!this.isOver && this.atMs < longestMs) this.pass(TICK_MS);
+    if (this.isOver) this.pass(askedAt(this.lesson, [...this.marks]) - this.atMs);
   }
 
   private open(): Playback {
@@ -69,7 +72,7 @@ export class LessonDriver {
     this.act(...actions);
     for (let waitedMs = 0; waitedMs < VERDICT_WITHIN_MS; waitedMs += TICK_MS) {
       this.pass(TICK_MS);
-      const verdict = this.marks.slice(seen).find(({ kind }) => kind === 'correct' || kind === 'incorrect');
+      const [verdict] = verdictsIn(this.marks.slice(seen));
       if (verdict !== undefined) return verdict;
     }
     return null;
@@ -77,7 +80,7 @@ export class LessonDriver {
 
   /** Replays the lesson up to its question, without any of the test's actions. */
   rewind(): void {
-    this.atMs = this.starts.at(-1) ?? 0;
+    this.atMs = askedAt(this.lesson, [...this.marks]);
     this.marks.length = 0;
     this.playback = this.open();
     this.pass(0);

@@ -257,8 +257,8 @@ const MISTAKES: Readonly<Record<string, readonly [explanation: string, ...action
   handover: ['goes to the replica', type('7004', 'CLUSTER FAILOVER')],
   'split-brain': ['which elected it', ...split(['7004'], ['7001', '7002', '7003', '7005', '7006'])],
   wait: ['No replica has the write', type('7004', 'SET moon new'), type('7004', 'WAIT 1 500')],
-  quorum: ['rejoins the in-sync set', { kind: 'resume', node: '7001' }],
-  ask: ['Migrate only that slot', { kind: 'move', from: '7001', to: '7003', slots: [0, 1] }],
+  quorum: ['rejoined the in-sync set', { kind: 'resume', node: '7001' }],
+  ask: ['migrated other slots', { kind: 'move', from: '7001', to: '7003', slots: [0, 1] }],
   atomic: ['that is to receive the slot', type('7002', 'CLUSTER MIGRATION IMPORT 3216 3216')],
   spare: ['does not serve this key', type('7002', 'GET moon')],
   backlog: ['partial resynchronization was enough', type('7001', 'CLIENT KILL TYPE replica')],
@@ -274,7 +274,7 @@ describe('lessons', () => {
       const driver = new LessonDriver(name);
       if (name === 'tie' && !driver.isOver)
         expect.fail(`The vote is no longer split. Set KILL_AT_MS to ${timeWithTie()}.`);
-      expect(driver.marks.filter(({ kind }) => kind === 'refusal')).toEqual([]);
+      expect(driver.marks.filter(({ kind }) => kind === 'refusal' || kind === 'broken')).toEqual([]);
       expect(driver.isOver).toBe(true);
       const { title, summary, scenes, question } = driver.lesson;
       const number = LESSONS.findIndex((lesson) => lesson.name === name) + 1;
@@ -308,8 +308,26 @@ describe('lessons', () => {
     expect(mset('MSET cart full total 20')).toBeUndefined();
   });
 
-  it('a refused action is not an answer', () => {
-    expect(new LessonDriver('meeting').answer(kill('9999'))).toBeNull();
+  // biome-ignore format: a table
+  it.each([
+    ['meeting',  kill('9999'),                    'An action failed: there is no node 9999.'],
+    ['meeting',  type('7001', 'PING'),            '7001 replied: PONG.'],
+    ['meeting',  type('7001', 'BLPOP moon 0'),    '7001 has not replied to BLPOP moon 0.'],
+    ['meeting',  { kind: 'add' },                 '7005 was added.'],
+    ['meeting',  { kind: 'clients', count: 1 },   'No node has failed, changed its role or got slots.'],
+    ['meeting',  { kind: 'pause', node: '7001' }, '7001 is paused. 7001 is marked FAIL. 7004 became a primary.'],
+    ['slots',    kill('7001'),                    '7001 is down. 7001 is marked FAIL. 7002 and 7003 stopped serving.'],
+    ['sentinel', kill('6379'),                    '6379 is down. 6379 is marked SDOWN.'],
+  ])('an unforeseen answer in %s is told what the cluster did and what is still needed: %j', (name, action, effects) => {
+    const driver = new LessonDriver(name);
+    const text = `${effects} The question still asks for ${driver.lesson.question.goal}.`;
+    expect(driver.answer(action)).toMatchObject({ kind: 'unfinished', text });
+  });
+
+  it('an answer can continue after the verdict on each of its steps', () => {
+    const driver = new LessonDriver('empty');
+    const kinds = driver.lesson.question.solution(driver.picture).map((action) => driver.answer(action)?.kind);
+    expect(kinds).toEqual(['unfinished', 'unfinished', 'correct']);
   });
 });
 
