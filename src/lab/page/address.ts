@@ -1,6 +1,6 @@
 /**
  * Keeps the URL fragment in sync with the run, or with the exercise whose editor is open. The fragment is updated while
- * playback is paused, and a link pasted into the address bar is opened.
+ * playback is paused and after each action, so a reload loses none. A link pasted into the address bar is opened.
  */
 import { exerciseLinkOf, readExerciseLink } from '../../sim/exercises/link.js';
 import { readLessonLink } from '../../sim/lessons/link.js';
@@ -12,20 +12,29 @@ const PAUSE_MS = 400;
 
 export function followAddress(lab: Lab): void {
   let timer = 0;
+  let written = { scenario: lab.scenario, at: Number.NEGATIVE_INFINITY };
   const write = (): void => {
-    timer = 0;
-    if (lab.player.isPlaying || lab.player.isSeeking) return;
+    const { scenario, player } = lab;
+    if (scenario === written.scenario && (player.isPlaying || player.isSeeking)) return;
+    if (scenario !== written.scenario) written = { scenario, at: performance.now() };
     const session = lab.window === 'exercise' ? lab.session : null;
-    const written = `#${session ? exerciseLinkOf(session.exercise) : linkOf(lab.scenario, Math.floor(lab.player.atMs))}`;
-    if (written !== location.hash) history.replaceState(null, '', written);
+    const hash = `#${session ? exerciseLinkOf(session.exercise) : linkOf(scenario, player.targetMs)}`;
+    if (hash !== location.hash) history.replaceState(null, '', hash);
+  };
+  const onChange = (): void => {
+    if (lab.scenario !== written.scenario && performance.now() - written.at >= PAUSE_MS) write();
+    if (timer !== 0) return;
+    timer = window.setTimeout(() => {
+      timer = 0;
+      write();
+    }, PAUSE_MS);
   };
   // Use the URL from the event, because `write` may already have replaced `location.hash`.
   addEventListener('hashchange', ({ newURL }) => void openAddress(lab, new URL(newURL).hash));
-  void openAddress(lab, location.hash).then(() =>
-    lab.onChange(() => {
-      if (timer === 0) timer = window.setTimeout(write, PAUSE_MS);
-    }),
-  );
+  void openAddress(lab, location.hash).then(() => {
+    written.scenario = lab.scenario;
+    lab.onChange(onChange);
+  });
 }
 
 async function openAddress(lab: Lab, hash: string): Promise<void> {

@@ -20,7 +20,7 @@ import type { Lesson } from '../../sim/lessons/lesson.js';
 import { LESSONS } from '../../sim/lessons/table.js';
 import type { Backend } from '../backend.js';
 import { ExerciseSession } from './exercise/session.js';
-import { marksUntil, verdictsIn } from './marks.js';
+import { breaksIn, marksUntil, verdictsIn } from './marks.js';
 import { orderOf } from './stage/shards.js';
 import { CourseProgress, keyOf } from './story/course-progress.js';
 import { askedAt, isWaiting, nextPause, type Progress, progressAt } from './story/progress.js';
@@ -61,6 +61,8 @@ const KEPT_EVENTS = 200;
 const AUTOPLAY_SPEED = 0.5;
 /** Slow enough to follow a single packet. */
 const LESSON_SPEED = 0.2;
+/** After an answer, the student has this much virtual time for a further action before playback speeds up. */
+const FOLLOW_UP_MS = 2500;
 /** A failing run plays at the lowest speed that reaches the harm within this real time. */
 const REPLAY_MS = 8000;
 
@@ -91,6 +93,8 @@ export class Lab {
   private credit: 'shown' | 'solved' | null = null;
   /** Incremented when the run changes or `skip()` is called. A `skip()` in progress stops when this value changes. */
   private revision = 0;
+  /** Resolves when the last change of the run has finished. */
+  private changes = Promise.resolve();
   private readonly listeners = new Set<() => void>();
 
   constructor(readonly backend: Backend) {
@@ -99,7 +103,8 @@ export class Lab {
       onView: (view) => this.keep(view),
       onChange: () => this.changed(),
       haltAfter: (atMs) => this.haltAfter(atMs),
-      isWaiting: (atMs) => this.lesson !== undefined && isWaiting(this.lesson, this.progress, atMs),
+      isWaiting: (atMs) => this.isWaiting(atMs),
+      onRewind: (fromMs, toMs) => this.rewound(fromMs, toMs),
       onError: (error) => this.fail(error),
     });
   }
@@ -159,8 +164,7 @@ export class Lab {
       this.credit = null;
       if (scenario.lesson !== null) this.course.reach(scenario.lesson, 'started');
       await this.player.explore(0);
-      this.player.atMs = atMs;
-      this.player.seek(atMs);
+      this.player.startAt(atMs);
     });
   }
 
@@ -169,7 +173,12 @@ export class Lab {
     const atMs = this.player.targetMs;
     if (this.isAsking) this.credit ??= 'solved';
     await this.attempt(async () => {
-      for (const action of actions) this.scenario = await this.backend.act(atMs, action);
+      let { scenario } = this;
+      try {
+        for (const action of actions) scenario = await this.backend.act(atMs, action);
+      } finally {
+        this.scenario = scenario; // once, so that the address never holds half of a partition
+      }
       if (this.backend.capabilities.time) this.marks = this.marks.filter((mark) => mark.atMs <= atMs);
     });
     // The answer to a lesson's question is checked only while time passes.
@@ -180,9 +189,14 @@ export class Lab {
     return LESSONS.find(({ name }) => name === this.scenario.lesson);
   }
 
-  /** True once the lesson has reached its closing question. */
+  /** True once the lesson has reached its closing question, with its scenes intact. */
   get isAsking(): boolean {
-    return this.lesson !== undefined && this.progress.scene >= this.lesson.scenes.length;
+    return this.lesson !== undefined && this.progress.scene >= this.lesson.scenes.length && !this.breakage;
+  }
+
+  /** The first event that has made the lesson's text unreliable, if any. */
+  get breakage(): Mark | undefined {
+    return breaksIn(this.pastMarks)[0];
   }
 
   /** The marks up to the displayed time. */
@@ -209,14 +223,26 @@ export class Lab {
     this.player.seek(outcome?.atMs ?? 0);
   }
 
-  /** The latest verdict on the student's answer. */
+  /** The verdict on the student's answer. An action after a verdict needs a new one, unless the answer was correct. */
   get verdict(): Mark | undefined {
-    return verdictsIn(this.pastMarks).at(-1);
+    const verdict = this.isAsking ? verdictsIn(this.pastMarks).at(-1) : undefined;
+    return verdict?.kind === 'correct' || (verdict && verdict.atMs > (this.answeredAtMs ?? 0)) ? verdict : undefined;
+  }
+
+  /** The time of the student's latest action since the question, or null if there is none. */
+  get answeredAtMs(): number | null {
+    const step = this.scenario.steps.findLast(({ atMs }) => atMs <= this.player.atMs);
+    return step && this.isAsking && step.atMs >= askedAt(this.lesson!, this.marks) ? step.atMs : null;
+  }
+
+  /** True from an answer until its verdict. */
+  get isJudging(): boolean {
+    return this.answeredAtMs !== null && this.verdict === undefined;
   }
 
   get hasHint(): boolean {
-    const { verdict } = this;
-    return this.isAsking && (verdict ? verdict.kind === 'incorrect' : this.wantsHint);
+    if (!this.isAsking || this.verdict?.kind === 'correct') return false;
+    return this.wantsHint || verdictsIn(this.pastMarks).some(({ kind }) => kind === 'incorrect');
   }
 
   showHint(): void {
@@ -224,12 +250,16 @@ export class Lab {
     this.changed();
   }
 
+  /** Returns to the question as it was asked. */
+  tryAgain(lesson: Lesson): Promise<void> {
+    this.wantsHint = this.hasHint;
+    return this.returnTo(askedAt(lesson, this.marks));
+  }
+
   /** Rewinds to the question, because the solution applies to the state in which the question was asked. */
   async showSolution(lesson: Lesson): Promise<void> {
     const askedAtMs = askedAt(lesson, this.marks);
-    const steps = this.scenario.steps.filter(({ atMs }) => atMs < askedAtMs);
-    await this.open({ ...this.scenario, steps }, askedAtMs);
-    this.wantsHint = true;
+    await this.tryAgain(lesson);
     this.credit = 'shown';
     await this.act(...lesson.question.solution(await this.snapshotAt(askedAtMs)));
   }
@@ -238,6 +268,48 @@ export class Lab {
     const view = await this.backend.view(atMs);
     this.keep(view);
     return view.picture;
+  }
+
+  /** Plays again, undisturbed, the scene of the last action before the lesson broke. */
+  async restartScene({ atMs: brokenAtMs }: Mark): Promise<void> {
+    const cause = this.scenario.steps.findLast(({ atMs }) => atMs <= brokenAtMs);
+    await this.returnTo(progressAt(this.marks, cause?.atMs ?? brokenAtMs).startedAtMs);
+    this.player.play();
+  }
+
+  /** Pauses at a time, and takes back the student's actions from that time on. */
+  private returnTo(atMs: number): Promise<void> {
+    this.player.isPlaying = false;
+    const done = this.attempt(() => this.undoFrom(atMs));
+    this.player.seek(atMs);
+    return done;
+  }
+
+  /** In a lesson, a rewind takes back the actions that it passes. Otherwise Continue would repeat a wrong answer. */
+  private rewound(fromMs: number, toMs: number): void {
+    if (this.lesson === undefined) return;
+    // An action that is still on its way to the backend is not in the scenario yet.
+    void this.changes.then(() => {
+      if (this.lesson && this.scenario.steps.some(({ atMs }) => atMs > toMs && atMs <= fromMs))
+        void this.attempt(() => this.undoFrom(toMs + 1));
+    });
+  }
+
+  private async undoFrom(fromMs: number): Promise<void> {
+    const steps = this.scenario.steps.filter(({ atMs }) => atMs < fromMs);
+    if (steps.length === this.scenario.steps.length) return;
+    const scenario = { ...this.scenario, steps };
+    await this.backend.open(scenario);
+    const view = await this.backend.view(fromMs);
+    this.scenario = scenario;
+    this.marks = [];
+    this.order = [];
+    this.keep(view);
+  }
+
+  private isWaiting(atMs: number): boolean {
+    if (this.isJudging) return atMs > this.answeredAtMs! + FOLLOW_UP_MS;
+    return this.lesson !== undefined && isWaiting(this.lesson, this.progress, atMs);
   }
 
   openExercise(exercise: Exercise): void {
@@ -329,10 +401,13 @@ export class Lab {
     this.changed();
   }
 
-  private async attempt(action: () => Promise<void>): Promise<void> {
+  /** Runs a change of the run after the earlier ones, so that the steps of two quick actions do not interleave. */
+  private attempt(change: () => Promise<void>): Promise<void> {
     this.problem = null;
     this.revision++;
-    await this.player.during(action).catch((error: unknown) => this.fail(error));
+    const earlier = this.changes;
+    this.changes = this.player.during(() => earlier.then(change)).catch((error: unknown) => this.fail(error));
+    return this.changes;
   }
 
   private keep({ marks, picture: snapshot, initialNodes, counterpart }: View): void {

@@ -89,6 +89,11 @@ function ofLink({ from, to, delayMs, lossShare }: LinkFault): Fault[] {
   return found;
 }
 
+/** Returns the actions that end every fault of one direction of a link. */
+export function fixesOf(way: LinkFault): Action[] {
+  return [...ofCuts(way.isCut ? [way] : []), ...ofLink(way)].flatMap(({ fix }) => fix);
+}
+
 export function listed(names: readonly string[]): string {
   return names.join(', ');
 }

@@ -7,6 +7,7 @@ import { useState } from 'preact/hooks';
 import type { Action } from '../../../sim/playback/types.js';
 import type { Lab } from '../lab.js';
 import { Panel } from '../panel.js';
+import { fixesOf } from './faults.js';
 
 type Direction = readonly [from: string, to: string];
 
@@ -34,6 +35,10 @@ export function LinkPanel({ lab, from, to }: { lab: Lab; from: string; to: strin
         {label}
       </button>
     ) : null;
+  const faults = (lab.snapshot?.ways ?? []).filter((way) => ways.some(([a, b]) => way.from === a && way.to === b));
+  const restore = (): void => {
+    if (faults.length > 0) void lab.act(...faults.flatMap(fixesOf));
+  };
   return (
     <Panel title="Link" aside={`${from} and ${to}`} onClose={() => lab.select(null)}>
       <fieldset class="choice">
@@ -47,7 +52,9 @@ export function LinkPanel({ lab, from, to }: { lab: Lab; from: string; to: strin
       </fieldset>
       <div class="controls">
         {actionButton('Cut', ([a, b]) => ({ kind: 'cut', from: [a], to: [b] }))}
-        {actionButton('Restore', ([a, b]) => ({ kind: 'mend', from: [a], to: [b] }))}
+        <button type="button" onClick={restore}>
+          Restore
+        </button>
       </div>
       <div class="controls">
         {DELAYS_MS.map((ms) =>

@@ -1,7 +1,7 @@
 /** Forms for the node actions that take parameters: failover, slot migration and link selection. */
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
-import type { NodeSnapshot, SlotRange } from '../../../sim/playback/types.js';
+import type { NodeSnapshot } from '../../../sim/playback/types.js';
 import type { Lab } from '../lab.js';
 
 // biome-ignore format: a table
@@ -10,6 +10,8 @@ const FAILOVER_MODES = [
   ['FORCE',    'votes only (FORCE)'],
   ['TAKEOVER', 'no election (TAKEOVER)'],
 ] as const;
+
+const DEFAULT_SLOT_COUNT = 100;
 
 type FailoverMode = (typeof FAILOVER_MODES)[number][0];
 
@@ -39,14 +41,20 @@ export function FailoverForm({ lab, name }: { lab: Lab; name: string }): JSX.Ele
 
 export function MoveForm({ lab, node }: { lab: Lab; node: NodeSnapshot }): JSX.Element | null {
   const others = (lab.snapshot?.nodes ?? []).filter(({ role, name }) => role === 'primary' && name !== node.name);
-  const [count, setCount] = useState('100');
+  // A field shows its default, which follows the node's slots, until the user edits it.
+  const [typedFirst, setFirst] = useState<string | null>(null);
+  const [typedCount, setCount] = useState<string | null>(null);
   const [chosen, setChosen] = useState('');
   const to = others.find(({ name }) => name === chosen)?.name ?? others[0]?.name;
-  const slots = firstSlots(node, Number(count));
   if (to === undefined || node.slots.length === 0) return null;
+  const first = Number(typedFirst ?? node.slots[0]![0]);
+  const range = node.slots.find(([from, last]) => from <= first && first <= last);
+  const available = range && range[1] - first + 1;
+  const count = Number(typedCount ?? Math.min(DEFAULT_SLOT_COUNT, available ?? 1));
   const submit = (event: Event): void => {
     event.preventDefault();
-    if (slots !== null) void lab.act({ kind: 'move', from: node.name, to, slots });
+    void lab.act({ kind: 'move', from: node.name, to, slots: [first, first + count - 1] });
+    setFirst(null);
   };
   return (
     <form onSubmit={submit}>
@@ -56,11 +64,20 @@ export function MoveForm({ lab, node }: { lab: Lab; node: NodeSnapshot }): JSX.E
         aria-label="Number of slots"
         required
         min={1}
-        max={16384}
-        value={count}
+        max={available}
+        value={typedCount ?? count}
         onInput={(event) => setCount(event.currentTarget.value)}
       />
-      slots to
+      {count === 1 ? 'slot, number' : 'slots, starting at'}
+      <input
+        type="number"
+        aria-label="First slot"
+        required
+        ref={(input) => input?.setCustomValidity(range ? '' : `${node.name} does not own this slot.`)}
+        value={typedFirst ?? first}
+        onInput={(event) => setFirst(event.currentTarget.value)}
+      />
+      to node
       <select aria-label="To" value={to} onChange={(event) => setChosen(event.currentTarget.value)}>
         {others.map(({ name }) => (
           <option key={name}>{name}</option>
@@ -98,10 +115,4 @@ export function LinkForm({
       </select>
     </form>
   );
-}
-
-/** Returns up to `count` slots from the start of the node's first range. */
-function firstSlots({ slots }: NodeSnapshot, count: number): SlotRange | null {
-  const [range] = slots;
-  return range && count >= 1 ? [range[0], Math.min(range[1], range[0] + Math.floor(count) - 1)] : null;
 }

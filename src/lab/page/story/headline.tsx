@@ -1,16 +1,20 @@
 /** The narration above the diagram, with the buttons that move the story on. It is a live region for screen readers. */
-import type { JSX } from 'preact';
+import type { JSX, RefObject } from 'preact';
+import { useLayoutEffect } from 'preact/hooks';
 import { EXERCISES } from '../../../sim/exercises/catalogue.js';
 import type { Lesson } from '../../../sim/lessons/lesson.js';
 import { LESSONS } from '../../../sim/lessons/table.js';
 import type { Lab } from '../lab.js';
 import { useScrollIntoView } from '../scroll-into-view.js';
 import { narrationOf } from './narration.js';
+import { progressAt } from './progress.js';
 
 export function Headline({ lab }: { lab: Lab }): JSX.Element {
-  const { lesson, verdict, hasHint } = lab;
+  const { lesson, verdict, breakage } = lab;
   const { text, detail } = narrationOf(lab);
-  const box = useScrollIntoView(lesson ? `${lesson.name} ${lab.progress.scene} ${verdict?.atMs}` : null);
+  const { scene } = breakage ? progressAt(lab.marks, breakage.atMs) : lab.progress;
+  const box = useScrollIntoView(lesson ? `${lesson.name} ${scene} ${verdict?.atMs} ${breakage?.atMs}` : null);
+  useStoryFocus(box, lab);
   return (
     <section
       ref={box}
@@ -18,26 +22,67 @@ export function Headline({ lab }: { lab: Lab }): JSX.Element {
       aria-label={lesson ? `Lesson: ${lesson.title}` : 'Narration'}
     >
       <div aria-live="polite">
-        {lesson && <Progress lesson={lesson} scene={lab.progress.scene} />}
-        <h2>{text}</h2>
-        {verdict ? (
-          <p class={`verdict ${verdict.kind}`}>
-            <b>{verdict.kind === 'correct' ? 'Correct.' : 'Not yet.'}</b> <span>{verdict.text}</span>
-          </p>
-        ) : (
-          (!hasHint || lesson?.question.given) && <p>{detail}</p>
-        )}
-        {hasHint && (
-          <p>
-            <b>Hint:</b> {lesson?.question.hint}
-          </p>
-        )}
+        {lesson && <Progress lesson={lesson} scene={scene} />}
+        <h2 tabIndex={-1}>{text}</h2>
+        <Details lab={lab} detail={detail} />
       </div>
       <div class={lesson ? 'next paired' : 'next'}>
         {lesson ? <LessonButtons lab={lab} lesson={lesson} /> : <StartButtons lab={lab} />}
       </div>
     </section>
   );
+}
+
+/**
+ * Moves the focus to the heading when a lesson starts or asks its question, and when the focused button of a lesson
+ * disappears. The heading is no button, so a key that is still held cannot skip a scene or show a hint.
+ */
+function useStoryFocus(box: RefObject<HTMLElement | null>, lab: Lab): void {
+  const focused = document.activeElement; // before this render changes the document
+  const focusHeading = (): void => box.current?.querySelector('h2')?.focus({ preventScroll: true });
+  useLayoutEffect(() => {
+    const isLost = document.activeElement === document.body || focused?.matches(':disabled');
+    if (lab.lesson && isLost && focused !== document.body) focusHeading();
+  });
+  useLayoutEffect(() => {
+    if (lab.lesson && lab.window === null && !document.activeElement?.closest('aside, footer')) focusHeading();
+  }, [lab.lesson, lab.isAsking]);
+}
+
+function Details({ lab, detail }: { lab: Lab; detail: string }): JSX.Element {
+  const { lesson, verdict, breakage, hasHint, isJudging } = lab;
+  if (breakage) return <Notice kind="broken" title="Lesson interrupted." text={breakage.text} />;
+  const hasDetail = lesson?.question.given ? verdict?.kind !== 'correct' : !verdict && !isJudging && !hasHint;
+  const progress = lab.player.isPlaying ? 'The lab is watching what the cluster does.' : 'Press Play for the verdict.';
+  return (
+    <>
+      {hasDetail && <p>{detail}</p>}
+      {isJudging && <Notice kind="judging" title="Checking…" text={progress} />}
+      {verdict && (
+        <Notice kind={verdict.kind} title={verdict.kind === 'correct' ? 'Correct.' : 'Not yet.'} text={verdict.text} />
+      )}
+      {hasHint && (
+        <p>
+          <b>Hint:</b> {lesson?.question.hint}
+        </p>
+      )}
+    </>
+  );
+}
+
+function Notice({ kind, title, text }: { kind: string; title: string; text: string }): JSX.Element {
+  return (
+    <p class={`verdict ${kind}`}>
+      <b>{title}</b> <span>{text}</span>
+    </p>
+  );
+}
+
+/** Ignores the second click of a double click, which would hit whatever button has replaced the first. */
+function singleClick(action: () => unknown): (event: MouseEvent) => void {
+  return ({ detail }) => {
+    if (detail < 2) void action();
+  };
 }
 
 function Progress({ lesson, scene }: { lesson: Lesson; scene: number }): JSX.Element {
@@ -60,7 +105,7 @@ function StartButtons({ lab }: { lab: Lab }): JSX.Element | null {
   const kill = (): void => void lab.act({ kind: 'kill', node: victim!.name }).then(() => lab.autoplay());
   return (
     <>
-      <button type="button" class="main" onClick={() => void lab.startLesson(LESSONS[0]!)}>
+      <button type="button" class="main" onClick={singleClick(() => lab.startLesson(LESSONS[0]!))}>
         Start the tour
       </button>
       <button type="button" disabled={victim === undefined} onClick={kill}>
@@ -71,23 +116,31 @@ function StartButtons({ lab }: { lab: Lab }): JSX.Element | null {
 }
 
 function LessonButtons({ lab, lesson }: { lab: Lab; lesson: Lesson }): JSX.Element {
-  const { isPlaying } = lab.player;
   return (
     <>
       <button type="button" disabled={lab.progress.scene === 0} onClick={() => lab.previousScene()}>
         Back
       </button>
-      {lab.isAsking ? (
-        <QuestionButtons lab={lab} lesson={lesson} />
-      ) : (
-        <button type="button" class={isPlaying ? '' : 'main'} onClick={() => lab.playOrPause()}>
-          {isPlaying ? 'Pause' : 'Continue'}
-        </button>
-      )}
-      <button type="button" class="quiet exit" aria-label="Exit lesson" onClick={() => void lab.exitLesson()}>
+      {lab.isAsking ? <QuestionButtons lab={lab} lesson={lesson} /> : <SceneButton lab={lab} />}
+      <button type="button" class="quiet exit" aria-label="Exit lesson" onClick={singleClick(() => lab.exitLesson())}>
         Exit
       </button>
     </>
+  );
+}
+
+function SceneButton({ lab }: { lab: Lab }): JSX.Element {
+  const { breakage, player } = lab;
+  if (breakage)
+    return (
+      <button type="button" class="main" onClick={singleClick(() => lab.restartScene(breakage))}>
+        Restart scene
+      </button>
+    );
+  return (
+    <button type="button" class={player.isPlaying ? '' : 'main'} onClick={singleClick(() => lab.playOrPause())}>
+      {player.isPlaying ? 'Pause' : 'Continue'}
+    </button>
   );
 }
 
@@ -98,22 +151,32 @@ function QuestionButtons({ lab, lesson }: { lab: Lab; lesson: Lesson }): JSX.Ele
   return (
     <>
       {!isSolved && (
-        <button type="button" onClick={() => (lab.hasHint ? void lab.showSolution(lesson) : lab.showHint())}>
+        <button type="button" onClick={singleClick(() => (lab.hasHint ? lab.showSolution(lesson) : lab.showHint()))}>
           {lab.hasHint ? 'Show me' : 'Hint'}
         </button>
       )}
       {exercise && (
-        <button type="button" class="offer" title={exercise.title} onClick={() => lab.openExercise(exercise)}>
+        <button
+          type="button"
+          class="offer"
+          title={exercise.title}
+          onClick={singleClick(() => lab.openExercise(exercise))}
+        >
           Exercise
         </button>
       )}
       <button
         type="button"
         class={isSolved ? 'main' : ''}
-        onClick={() => (next ? void lab.startLesson(next) : lab.show('lessons'))}
+        onClick={singleClick(() => (next ? lab.startLesson(next) : lab.show('lessons')))}
       >
         {next ? 'Next lesson' : 'All lessons'}
       </button>
+      {!isSolved && lab.answeredAtMs !== null && (
+        <button type="button" class={lab.verdict ? 'main' : ''} onClick={singleClick(() => lab.tryAgain(lesson))}>
+          Try again
+        </button>
+      )}
     </>
   );
 }

@@ -15,7 +15,9 @@ export interface Narration {
 
 const HOW_TO_ANSWER = 'Click a node for its controls and its console, or drag across the diagram to cut links.';
 
-export function narrationOf({ lesson, progress, snapshot, initialNodes }: Lab): Narration {
+export function narrationOf(lab: Lab): Narration {
+  const { progress, snapshot, initialNodes } = lab;
+  const lesson = lab.breakage ? undefined : lab.lesson;
   const scene = lesson?.scenes[progress.scene];
   if (scene) return narrate(scene, progress.outcomeAtMs !== null);
   if (lesson) return say(lesson.question.text, lesson.question.given ?? HOW_TO_ANSWER);

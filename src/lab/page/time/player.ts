@@ -37,6 +37,8 @@ export interface PlayerEvents {
   haltAfter(atMs: number): number;
   /** Returns true if there is nothing to watch at this time. */
   isWaiting(atMs: number): boolean;
+  /** Called when a seek goes back in time. */
+  onRewind(fromMs: number, toMs: number): void;
   onError(error: unknown): void;
 }
 
@@ -111,9 +113,18 @@ export class Player {
    * happened at a fractional time.
    */
   seek(atMs: number): void {
+    const fromMs = this.targetMs;
     this.wantedMs = Math.max(0, Math.ceil(atMs));
+    if (this.wantedMs < fromMs) this.events.onRewind(fromMs, this.wantedMs);
     this.events.onChange();
     this.ask();
+  }
+
+  /** Sets the time in a run that has replaced the last one. Must be called within `during()`. */
+  startAt(atMs: number): void {
+    this.atMs = atMs;
+    this.wantedMs = null;
+    this.seek(atMs);
   }
 
   /** Suspends playback while `action` changes the run, then reloads the snapshots that the change invalidated. */
