@@ -1,0 +1,23 @@
+/** The judgment that comes with each snapshot of a live cluster. The page shows it, and does not judge by itself. */
+
+export interface LiveReport {
+  readonly headline: LiveHeadline;
+  /** As in `sextet status --json`. The page uses `unknown` while it has no connection to `sextet lab`. */
+  readonly state: 'ok' | 'degraded' | 'down' | 'unknown';
+  readonly problems: readonly string[];
+  /** As in `sextet doctor --json`. */
+  readonly findings: readonly LiveFinding[];
+}
+
+export interface LiveHeadline {
+  readonly text: string;
+  readonly detail: string;
+  /** The names of the nodes to highlight. */
+  readonly focus: readonly string[];
+}
+
+export interface LiveFinding {
+  readonly at: readonly string[];
+  readonly what: string;
+  readonly remedy: string;
+}
