@@ -420,6 +420,8 @@ export class Lab {
     this.order = [
       ...new Set([...orderOf(this.initialNodes), ...this.order, ...snapshot.nodes.map(({ name }) => name)]),
     ];
+    // Only a live cluster loses nodes.
+    if (snapshot.report) this.order = this.order.filter((name) => snapshot.nodes.some((node) => node.name === name));
   }
 }
 

@@ -24,6 +24,7 @@ import { Terms } from './story/terms.js';
 import { Flights } from './inspect/flights.js';
 import { EventLog } from './inspect/event-log.js';
 import { PacketPanel } from './inspect/packet-panel.js';
+import { StatusPanel } from './live/status-panel.js';
 import { Stages } from './stage/stages.js';
 import { Legend } from './stage/legend.js';
 import { TimeBar } from './time/time-bar.js';
@@ -52,7 +53,7 @@ export function Page({ lab }: { lab: Lab }): JSX.Element {
                 {lab.problem}
               </section>
             )}
-            <FaultList lab={lab} />
+            {lab.snapshot?.report ? <StatusPanel report={lab.snapshot.report} /> : <FaultList lab={lab} />}
             <Selection lab={lab} />
             <Terms lab={lab} />
             <Flights lab={lab} />

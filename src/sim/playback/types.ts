@@ -9,8 +9,9 @@
  *
  * All types can be copied with `structuredClone` and, except for packet bytes, serialized as JSON. Live mode sends them
  * over HTTP, so their field names must not change. Nodes are named after their ports. Times are milliseconds since the
- * start of the run, when the cluster has already been formed.
+ * start of the run, when the cluster has already been formed. For a live cluster, they are Unix times.
  */
+import type { LiveReport } from './live-report.js';
 
 // ── scenarios ───────────────────────────────────────────────────────────────
 
@@ -103,6 +104,8 @@ export interface Snapshot {
   readonly ways: readonly LinkFault[];
   /** The parts of the user's last request that the proxy has sent to nodes. Absent for a live cluster. */
   readonly forwards?: readonly Forward[];
+  /** Present only for a live cluster. */
+  readonly report?: LiveReport;
 }
 
 export interface Forward {
@@ -128,6 +131,8 @@ export interface NodeSnapshot {
   /** The atomic slot migration that this node takes part in, if any. */
   readonly atomicMigration?: AtomicMigration | null;
   readonly life: 'runs' | 'paused' | 'dead';
+  /** Set for a live node that cannot be queried. It counts as `dead`, although it may be running. */
+  readonly isUnreachable?: true;
   /** Null while the node is down, and for a sentinel or a proxy. */
   readonly role: 'primary' | 'replica' | null;
   /** The name of this node's primary, or null if this node is not a replica. */
@@ -167,7 +172,7 @@ export interface NodeSnapshot {
   readonly diskIsFull: boolean;
   /** The node's running timers. Absent for a live node. */
   readonly timers?: readonly Timer[];
-  /** The slots that are marked MIGRATING or IMPORTING. Absent for a live node. */
+  /** The slots that are marked MIGRATING or IMPORTING. */
   readonly openSlots?: readonly OpenSlots[];
 }
 

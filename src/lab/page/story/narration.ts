@@ -34,7 +34,8 @@ function say(text: string, detail: string, ...focus: string[]): Narration {
 }
 
 export function describeCluster(snapshot: Snapshot, initial: readonly NodeSnapshot[]): Narration {
-  const { nodes } = snapshot;
+  const { nodes, report } = snapshot;
+  if (report) return report.headline;
   if (nodes.some(({ kind }) => kind === 'sentinel'))
     return say(
       'Redis Sentinel: a primary, its replicas and their sentinels.',
