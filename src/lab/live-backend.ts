@@ -49,8 +49,6 @@ export class LiveBackend implements Backend {
   };
   /** Called with the time of each new snapshot. */
   onSnapshot: (atMs: number) => void = () => {};
-  /** Called when the connection is lost. The browser keeps reconnecting. */
-  onDisconnect: () => void = () => {};
   private scenario: Scenario | null = null;
   private latest: View | null = null;
   private marks: Mark[] = [];
@@ -72,7 +70,10 @@ export class LiveBackend implements Backend {
           this.take(JSON.parse(text));
           resolve();
         },
-        lost: () => this.onDisconnect(),
+        lost: () => {
+          this.take(disconnected(this.latest));
+          resolve();
+        },
       });
     });
   }
@@ -81,8 +82,8 @@ export class LiveBackend implements Backend {
     const isNew = ({ atMs }: Mark) => !this.isFirst || atMs > this.markedUntilMs;
     this.marks.push(...view.marks.filter(isNew));
     this.isFirst = false;
-    this.markedUntilMs = view.marks.at(-1)?.atMs ?? this.markedUntilMs;
-    this.latest = view;
+    this.markedUntilMs = Math.max(this.markedUntilMs, ...view.marks.map(({ atMs }) => atMs));
+    this.latest = { ...this.latest, ...view };
     this.onSnapshot(view.picture.atMs);
   }
 
@@ -131,6 +132,18 @@ export class LiveBackend implements Backend {
     if (result.problem !== undefined) throw new Error(result.problem);
     return result.answer;
   }
+}
+
+/** The browser keeps reconnecting. Until it succeeds, the page must not present its last picture as current. */
+function disconnected(latest: View | null): View {
+  const headline = {
+    text: 'The page has no connection to sextet lab.',
+    detail: `${latest?.picture.nodes.length ? 'The diagram is out of date. ' : ''}Start sextet lab again, and open the address that it prints.`,
+    focus: [],
+  };
+  const report = { headline, state: 'unknown', problems: [], findings: [] } as const;
+  const picture = { atMs: 0, nodes: [], clients: [], flights: [], ways: [], ...latest?.picture, report };
+  return { picture, marks: [], knownUntilMs: picture.atMs };
 }
 
 /**

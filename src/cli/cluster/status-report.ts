@@ -1,5 +1,5 @@
 /** The result of `sextet status`, and its text and JSON forms. */
-import type { Survey } from '../../tools/admin/survey.js';
+import { stateOf, type Survey } from '../../tools/admin/survey.js';
 import { SLOT_COUNT } from '../../tools/plan.js';
 import { LOCALHOST } from '../../tools/up/ports.js';
 import { firstFew } from '../../tools/user-error.js';
@@ -33,7 +33,7 @@ export function withProxy(status: Status, proxy: LocalProxy | null): Status {
 }
 
 export function statusOf(dir: string, { nodes, left = [], problems, slotsCovered, isStandalone }: Survey): Status {
-  const state = nodes.every(({ line }) => line === null) ? 'down' : problems.length === 0 ? 'ok' : 'degraded';
+  const state = stateOf({ nodes, problems });
   const others = left.map(({ member, pid, id }) => ({ member, pid, id, line: null, hasLeft: true }));
   return { dir, state, isStandalone, slotsCovered, problems, nodes: [...nodes, ...others] };
 }

@@ -64,13 +64,14 @@ async function runLab(options: LabOptions, terminal: Terminal, root: string): Pr
   const link = fragmentOf(others);
   const dir = join(root, 'dist', 'lab');
   if (!existsSync(join(dir, 'index.html'))) throw new UserError(howToBuild(root));
-  const endpoints = link === '' ? await Promise.all((await liveServers(servers, options, root)).map(endpointOf)) : [];
-  const watch = endpoints.length === 0 ? null : await Watch.begin(endpoints);
+  const seeds = async () => Promise.all((await liveServers(servers, options, root)).map(endpointOf));
+  const endpoints = link === '' ? await seeds() : [];
+  const watch = endpoints.length === 0 ? null : await Watch.begin(endpoints, seeds);
   const api = watch && new LiveApi(watch);
   const server = new PageServer(dir, api);
   const origin =
     options.pagePort === null && api === null
-      ? await server.listen(PAGE_PORT).catch(() => listen(server, 0))
+      ? await server.listen(PAGE_PORT).catch(() => listenElsewhere(server, terminal))
       : await listen(server, options.pagePort ?? 0);
   const address = `${origin}${api === null ? link : `#live=${api.key}`}`;
   const stopRequest = catchStopSignals();
@@ -117,6 +118,14 @@ async function listen(server: PageServer, port: number): Promise<string> {
       `Port ${port} is in use by ${await describePortOwner(port)}. Omit --page-port to use a free port.`,
     );
   }
+}
+
+async function listenElsewhere(server: PageServer, terminal: Terminal): Promise<string> {
+  terminal.print(
+    `\n  Port ${PAGE_PORT} is in use by ${await describePortOwner(PAGE_PORT)}, so the lab uses another one.\n` +
+      `  The browser shows the progress and code that it has saved only on port ${PAGE_PORT}.`,
+  );
+  return listen(server, 0);
 }
 
 function aborted(signal: AbortSignal): Promise<void> {

@@ -12,7 +12,7 @@ import { Connection, type Credentials } from '../net/connection.js';
 import { describeAccess } from '../doctor/access.js';
 import { type AccessFailure, connect, type Endpoint, REPLY_TIMEOUT_MS, SILENT } from '../net/access.js';
 import { discover, replicationPeersOf } from '../net/discovery.js';
-import { verdictOf } from '../up/manager.js';
+import { type Verdict, verdictOf } from '../up/manager.js';
 import { membersThatLeft } from '../up/recovery/nodes-conf.js';
 import { withoutArguments } from '../net/errors.js';
 import { withClusterField } from '../net/server-info.js';
@@ -36,7 +36,7 @@ export interface LocalTarget {
 export type Target = LocalTarget | Endpoint;
 
 /** A node before its state is read. Outside a data directory, the name of a node is its address. */
-interface Contact {
+export interface Contact {
   readonly member: Member;
   readonly host: string;
   readonly pid: number | null;
@@ -90,6 +90,11 @@ export interface Survey {
 
 export function isReachable(node: SurveyedNode): node is ReachableNode {
   return node.line !== null;
+}
+
+export function stateOf({ nodes, problems }: Pick<Survey, 'nodes' | 'problems'>): 'ok' | 'degraded' | 'down' {
+  if (!nodes.some(isReachable)) return 'down';
+  return problems.length === 0 ? 'ok' : 'degraded';
 }
 
 /** Returns the endpoint for another connection to a node. */
@@ -202,7 +207,7 @@ function serverOf(connection: Connection, info: Reply): OpenServer | AccessFailu
   return info instanceof ReplyError ? { kind: 'refused', text: withoutArguments(info) } : null;
 }
 
-async function contactAddress(endpoint: Endpoint, id: string | null): Promise<Contact> {
+export async function contactAddress(endpoint: Endpoint, id: string | null): Promise<Contact> {
   const { host, port } = endpoint.address;
   const opened = await openServer(endpoint);
   const state =
@@ -213,26 +218,27 @@ async function contactAddress(endpoint: Endpoint, id: string | null): Promise<Co
 /** Unlike in a discovery, each node that the entry lists gets a contact, also one without a usable address. */
 async function contactPeers(
   entry: Connection,
-  { address, ...login }: Endpoint,
+  endpoint: Endpoint,
   isWanted: (line: NodeLine) => boolean = () => true,
 ): Promise<Contact[]> {
   const { viewer, lines } = parseView(await entry.text('CLUSTER', 'NODES'));
   const peers = [...lines.values()].filter(({ id, flags }) => id !== viewer && !flags.includes('handshake'));
-  return Promise.all(
-    peers.filter(isWanted).map(async (line) => {
-      const { id, host, port, hostname } = line;
-      if (port === 0) {
-        const failure = `Node ${id} has no known address. Another node may have replaced it there`;
-        return { member: { name: nameOf(line), port }, host, pid: null, id, connection: null, info: '', failure };
-      }
-      // A certificate may be valid only for the announced name, which in turn may resolve only for other clients.
-      const named = login.key.tls && hostname ? await contactNode({ host: hostname, port }, login, id) : null;
-      return named?.connection ? named : contactNode(resolveClusterPeer({ host, port }, address), login, id);
-    }),
-  );
+  return Promise.all(peers.filter(isWanted).map((line) => contactPeer(line, endpoint)));
 }
 
-async function contactNode(address: Address, login: Omit<Endpoint, 'address'>, id: string): Promise<Contact> {
+/** Contacts the node of a line in the CLUSTER NODES of the server at `address`. */
+export async function contactPeer(line: NodeLine, { address, ...login }: Endpoint): Promise<Contact> {
+  const { id, host, port, hostname } = line;
+  if (port === 0) {
+    const failure = `Node ${id} has no known address. Another node may have replaced it there`;
+    return { member: { name: nameOf(line), port }, host, pid: null, id, connection: null, info: '', failure };
+  }
+  // A certificate may be valid only for the announced name, which in turn may resolve only for other clients.
+  const named = login.key.tls && hostname ? await contactNode({ host: hostname, port }, login, id) : null;
+  return named?.connection ? named : contactNode(resolveClusterPeer({ host, port }, address), login, id);
+}
+
+export async function contactNode(address: Address, login: Omit<Endpoint, 'address'>, id: string): Promise<Contact> {
   const contact = await contactAddress({ address, ...login }, id);
   const actualId = contact.connection && (await nodeIdOf(contact.connection).catch(() => ''));
   if (actualId === null || actualId === id) return contact;
@@ -246,7 +252,7 @@ export function nodeIdOf(connection: Connection): Promise<string> {
     .catch(async () => parseView(await connection.text('CLUSTER', 'NODES')).viewer);
 }
 
-function isClustered({ info }: Contact): boolean {
+export function isClustered({ info }: Contact): boolean {
   return fieldOf(info, 'cluster_enabled') === '1';
 }
 
@@ -264,14 +270,24 @@ function contactReplication(entry: Endpoint): Promise<Contact[]> {
 async function examine(contacts: readonly Contact[], isStandalone: boolean): Promise<Omit<Survey, 'credentials'>> {
   const reachable = contacts.flatMap((contact) => {
     const { member, connection } = contact;
-    return connection ? [{ ...contact, ...member, connection, contact }] : [];
+    return connection ? [{ ...contact, ...member, connection }] : [];
   });
-  const { topology, open, views } = isStandalone
+  const verdict = isStandalone
     ? { topology: replicationTopologyOf(reachable), open: describeSplit(reachable), views: [] }
     : await verdictOf(reachable);
+  return surveyOf(contacts, verdict, isStandalone);
+}
+
+/** The verdict is that on the contacts that have a connection, in their order. */
+export function surveyOf(
+  contacts: readonly Contact[],
+  { topology, open, views }: Pick<Verdict, 'topology' | 'open' | 'views'>,
+  isStandalone: boolean,
+): Omit<Survey, 'credentials'> {
+  const reachable = contacts.filter(({ connection }) => connection !== null);
   const lines = [...topology.members.values()];
   const nodes = contacts.map((contact): SurveyedNode => {
-    const line = lines[reachable.findIndex((one) => one.contact === contact)] ?? null;
+    const line = lines[reachable.indexOf(contact)] ?? null;
     const primary = reachable[lines.findIndex(({ id }) => id === line?.primaryId)];
     // The replicas of an unreachable standalone server know it only by its address.
     const knownAs = isStandalone ? formatAddress({ host: contact.host, port: contact.member.port }) : contact.id;

@@ -55,10 +55,20 @@ const RULES: readonly Rule[] = [
   clocks, versions, directives, failoverQuorum, primaryWithoutSlots, noPersistence,
 ];
 
-/** Applies all rules and returns their findings and `others`, with problems (rank `wrong`) before hints. */
-export function diagnose(servers: readonly ServerReport[], others: readonly Finding[] = []): Finding[] {
+/**
+ * The rules for failures that need only INFO, CLUSTER INFO, CLUSTER NODES and `FAILURE_SETTINGS`, which are cheap
+ * enough to be read several times a second.
+ */
+// biome-ignore format: a table
+export const FAILURE_RULES: readonly Rule[] = [
+  failedNodes, waitingShard, withoutOwner, twoOwners, stateFail, failedSave, failedAppend, clocks,
+];
+export const FAILURE_SETTINGS = ['cluster-require-full-coverage', 'stop-writes-on-bgsave-error', 'save', 'dir'];
+
+/** Applies the rules and returns their findings and `others`, with problems (rank `wrong`) before hints. */
+export function diagnose(servers: readonly ServerReport[], others: readonly Finding[] = [], rules = RULES): Finding[] {
   const report = buildReport(servers);
-  const findings = mergeIdentical([...others, ...RULES.flatMap((rule) => rule(report))]);
+  const findings = mergeIdentical([...others, ...rules.flatMap((rule) => rule(report))]);
   return [...findings.filter(({ rank }) => rank === 'wrong'), ...findings.filter(({ rank }) => rank === 'hint')];
 }
 

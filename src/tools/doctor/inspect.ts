@@ -41,12 +41,12 @@ export function inspectAll(from: readonly Endpoint[]): Promise<ServerReport[]> {
 
 async function inspect({ address, key }: Endpoint): Promise<ServerReport> {
   const opened = await open(address, key.tls);
-  if (!(opened instanceof Connection)) return inaccessibleReport(address, opened);
+  if (!(opened instanceof Connection)) return emptyReport(address, opened);
   opened.markAsOwn();
   try {
     return await examine(opened, key);
   } catch (error) {
-    return inaccessibleReport(address, await whyLost(error, address, key.tls));
+    return emptyReport(address, await whyLost(error, address, key.tls));
   } finally {
     opened.close();
   }
@@ -54,7 +54,8 @@ async function inspect({ address, key }: Endpoint): Promise<ServerReport> {
 
 const NO_FIELDS: Fields = new Map();
 
-function inaccessibleReport(address: Address, access: Access): ServerReport {
+/** Returns the report of a server from which nothing has been read. */
+export function emptyReport(address: Address, access: Access): ServerReport {
   const unseen = { view: null, clock: null, certificateLeftMs: null, isBusReachable: null, isUnlocked: false };
   return { address, access, info: NO_FIELDS, settings: NO_FIELDS, cluster: NO_FIELDS, users: [], ...unseen };
 }
@@ -68,12 +69,12 @@ async function examine(connection: Connection, key: Credentials): Promise<Server
   };
   const refusal = await logIn(ask, key);
   const isUnlocked = refusal?.includes('without any password') ?? false;
-  if (refusal !== null && !isUnlocked) return inaccessibleReport(address, { kind: 'refused', text: refusal });
+  if (refusal !== null && !isUnlocked) return emptyReport(address, { kind: 'refused', text: refusal });
   const sentAt = Date.now();
   const reply = await ask('INFO', 'everything');
   const repliedAt = Date.now();
   const info = await withClusterField(reply, ask);
-  if (info instanceof ReplyError) return inaccessibleReport(address, { kind: 'refused', text: info.text });
+  if (info instanceof ReplyError) return emptyReport(address, { kind: 'refused', text: info.text });
   const fields = parseInfo(textOf(info));
   const isClustered = field(fields, 'cluster_enabled') === '1';
   const view = isClustered ? viewOf(textOf(await ask('CLUSTER', 'NODES'))) : null;
@@ -88,9 +89,7 @@ async function examine(connection: Connection, key: Credentials): Promise<Server
     users: textsOf(await ask('ACL', 'LIST')),
     ...(Array.isArray(libraries) && { libraries: librariesIn(libraries) }),
     holders: isClustered ? holdersIn(textOf(await ask('CLIENT', 'LIST', 'TYPE', 'normal'))) : [],
-    ...(isShardWaiting(fields) && {
-      shardExplanation: textOf(entryOf(entryOf(await ask('CLUSTER', 'EXPLAIN'), 'durability'), 'words')),
-    }),
+    ...(isShardWaiting(fields) && { shardExplanation: shardExplanationIn(await ask('CLUSTER', 'EXPLAIN')) }),
     view,
     clock: clockOf(fields, sentAt, repliedAt),
     certificateLeftMs: leftUntil(connection.certificateExpiresAt),
@@ -110,7 +109,11 @@ function entryOf(map: Reply, name: string): Reply {
   return (Array.isArray(map) && map.find((_, i) => i % 2 === 1 && String(map[i - 1]) === name)) || null;
 }
 
-function viewOf(nodes: string): View | null {
+export function shardExplanationIn(explained: Reply): string {
+  return textOf(entryOf(entryOf(explained, 'durability'), 'words'));
+}
+
+export function viewOf(nodes: string): View | null {
   return nodes.includes('myself') ? parseView(nodes) : null;
 }
 
@@ -122,12 +125,12 @@ function librariesIn(reply: readonly Reply[]): Map<string, Buffer> {
   return new Map(reply.map((one) => [textOf(entryOf(one, 'library_name')), entryOf(one, 'library_code') as Buffer]));
 }
 
-function settingsOf(reply: Reply): Fields {
+export function settingsOf(reply: Reply): Fields {
   const args = textsOf(reply);
   return new Map(args.flatMap((name, i) => (i % 2 === 0 ? [[name, args[i + 1] ?? ''] as const] : [])));
 }
 
-function clockOf(info: Fields, sentAt: number, repliedAt: number): ServerReport['clock'] {
+export function clockOf(info: Fields, sentAt: number, repliedAt: number): ServerReport['clock'] {
   const theirs = Number(field(info, 'server_time_usec')) / 1000;
   if (!(theirs > 0)) return null;
   return { aheadMs: Math.round(theirs - (sentAt + repliedAt) / 2), errorMs: (repliedAt - sentAt) / 2 };

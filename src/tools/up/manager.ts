@@ -339,13 +339,26 @@ export async function verdictOf(nodes: readonly ManagedNode[]): Promise<Verdict>
     Promise.all(nodes.map(stateOf)),
     replicationInfosOf(nodes),
   ]);
+  return judge(nodes.map(({ name }, i) => ({ name, view: views[i]!, state: states[i] ?? null, info: infos[i]! })));
+}
+
+/** What one node says about the cluster. `state` is its `cluster_state`, and `info` includes INFO replication. */
+export interface NodeState {
+  readonly name: string;
+  readonly view: View;
+  readonly state: string | null;
+  readonly info: Fields;
+}
+
+export function judge(nodes: readonly NodeState[]): Verdict {
+  const views = nodes.map(({ view }) => view);
   const topology = mergeViews(views);
   const unready: string[] = [];
-  nodes.forEach(({ name }, i) => {
-    if (states[i] !== 'ok' && states[i] !== null) unready.push(`${name} reports cluster_state:${states[i]}`);
-    const problem = durabilityProblem(infos[i]!, views[i]?.viewer ?? '', nodes.length);
+  for (const { name, view, state, info } of nodes) {
+    if (state !== 'ok' && state !== null) unready.push(`${name} reports cluster_state:${state}`);
+    const problem = durabilityProblem(info, view.viewer, nodes.length);
     if (problem !== null) unready.push(`${name} ${problem}`);
-  });
+  }
   const unsettled = [...topology.disputes.map(describeDispute), ...unready];
   return { topology, views, unsettled, unready, open: [...describeUnservedSlots(topology), ...unsettled] };
 }

@@ -2,28 +2,30 @@
  * Answers a question from the lab about a live node by sending CLUSTER EXPLAIN. Redis does not have that command, so
  * for a Redis node the answer is built from CLUSTER INFO and CLUSTER NODES.
  */
-import { type Reply, ReplyError } from '../../resp/reply-reader.js';
+import { ReplyError } from '../../resp/reply-reader.js';
 import type { Answer, Fact, Question } from '../../sim/playback/types.js';
-import type { NodePoller, NodeState } from './node-poller.js';
+import type { ServerReport } from '../doctor/server-report.js';
 import { factsIn } from './explained.js';
+import type { Member } from './member.js';
 import type { NameOf } from './names.js';
-import { withConnection } from './commands.js';
 
+/** Returns null if the node is unreachable. */
 export async function answerOf(
-  { endpoint, result }: NodePoller,
+  member: Member,
+  server: ServerReport,
   question: Question,
   otherId: string | null,
   nameOf: NameOf,
 ): Promise<Answer | null> {
   const subject = question.about === 'slot' ? question.slot : otherId;
-  const reply: Reply = await withConnection(endpoint, (connection) =>
-    subject === null ? connection.ask('CLUSTER', 'EXPLAIN') : connection.ask('CLUSTER', 'EXPLAIN', subject),
-  );
-  if (!(reply instanceof ReplyError)) return { question, facts: factsIn(reply, nameOf) };
-  return result.kind === 'told' ? { question, facts: factsOfRedis(result, subject, nameOf) } : null;
+  const reply = await member.ask('CLUSTER', 'EXPLAIN', ...(subject === null ? [] : [subject]));
+  if (reply === null) return null;
+  const facts = reply instanceof ReplyError ? factsOfRedis(server, subject, nameOf) : factsIn(reply, nameOf);
+  return { question, facts };
 }
 
-function factsOfRedis({ view, cluster }: NodeState, subject: string | number | null, nameOf: NameOf): Fact[] {
+function factsOfRedis({ view, cluster }: ServerReport, subject: string | number | null, nameOf: NameOf): Fact[] {
+  if (view === null) return [];
   if (subject === null) return [...cluster].map(([name, value]) => ({ name, value }));
   const lines = [...view.lines.values()];
   if (typeof subject === 'number') {

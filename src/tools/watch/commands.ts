@@ -15,7 +15,7 @@ import { withoutArguments } from '../net/errors.js';
 import { UserError } from '../user-error.js';
 import { within } from '../wait.js';
 
-export async function withConnection<T>(endpoint: Endpoint, work: (connection: Connection) => Promise<T>): Promise<T> {
+async function withConnection<T>(endpoint: Endpoint, work: (connection: Connection) => Promise<T>): Promise<T> {
   const connection = await connect(endpoint);
   if (!(connection instanceof Connection)) {
     const [what, remedy] = describeAccess(connection);

@@ -37,7 +37,7 @@ export class KeyEvents {
   }
 
   /**
-   * Subscribes to keyspace events. Connection failures are ignored here because the node's poller reports them. If
+   * Subscribes to keyspace events. Connection failures are ignored here because the survey reports them. If
    * PSUBSCRIBE is denied, the connection stays idle.
    */
   private async subscribe(): Promise<void> {

@@ -3,7 +3,7 @@ import type { JSX } from 'preact';
 import { useMemo, useState } from 'preact/hooks';
 import type { Mark } from '../../../sim/playback/types.js';
 import type { Lab } from '../lab.js';
-import { timeText } from '../time/format.js';
+import { momentText } from '../live/clock.js';
 import { merged, sentenceOf, SHOWN_KINDS } from './sentence.js';
 
 /** The maximum number of entries shown. To see older entries, the user rewinds the playback. */
@@ -57,7 +57,7 @@ function Entry({ lab, mark }: { lab: Lab; mark: Mark }): JSX.Element {
       disabled={!lab.backend.capabilities.time}
       onClick={() => lab.player.seek(mark.atMs)}
     >
-      <time>{timeText(mark.atMs)}</time>
+      <time>{momentText(lab, mark.atMs)}</time>
       <span>{sentenceOf(mark, lab.scenario.exercise)}</span>
     </button>
   );

@@ -8,8 +8,8 @@ import type { Layout } from './layout.js';
 export const ALL_TOPICS: readonly Topic[] = ['configEpoch', 'currentEpoch', 'keys', 'offset'];
 const MAX_VALUE_LENGTH = 6;
 
-export function roleOf({ life, role, primary, kind }: NodeSnapshot): string {
-  if (life === 'dead') return 'down';
+export function roleOf({ life, role, primary, kind, isUnreachable }: NodeSnapshot): string {
+  if (life === 'dead') return isUnreachable ? 'unreachable' : 'down';
   if (life === 'paused') return 'paused';
   if (kind === 'sentinel' || kind === 'proxy') return kind;
   return role === 'replica' ? `replica of ${primary ?? '?'}` : 'primary';
