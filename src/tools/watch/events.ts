@@ -14,6 +14,9 @@ import type { SlotTracker } from './slot-tracker.js';
 import { isDown, whyDown } from './snapshot.js';
 import type { Observation, ObservedNode } from './surveyor.js';
 
+/** Over a longer time, the counters of a node may be those of several unrelated events. */
+const MAX_GAP_MS = 5_000;
+
 type Event = readonly [who: string, text: string];
 
 /** A node as it was last read, and as it is. */
@@ -51,7 +54,7 @@ export class EventTeller {
     const changes = now.nodes.flatMap((is): Change[] => {
       const was = this.lastRead.get(is.id);
       if (was === undefined || is.line === null) return [];
-      return [{ was, is, isSeen: now.isContinuous && earlier.get(is.id) === was && !hasRestarted(was, is) }];
+      return [{ was, is, isSeen: now.isContinuous && is.atMs - was.atMs < MAX_GAP_MS && !hasRestarted(was, is) }];
     });
     const seen = changes.filter(({ isSeen }) => isSeen);
     const states = changes.filter(({ was, is }) => isDown(was) !== isDown(is)).map(({ is }) => is);

@@ -74,7 +74,7 @@ function describeSlots({ nodes }: Observation, { unserved, rivals }: SlotTracker
   if (unserved > 0)
     return say(
       `${counted(unserved, 'slot has', 'slots have')} no reachable primary.`,
-      `${unreachable.length > 0 ? `${subject(unreachable, 'is', 'are')} unreachable. ` : ''}Requests for those slots fail.`,
+      `${unreachable.length > 0 ? `${subject(unreachable, 'is', 'are')} unreachable. ` : ''}From this machine, requests for them fail.`,
       unreachable,
     );
   const claiming = nodes.filter(({ id }) => rivals.includes(id));

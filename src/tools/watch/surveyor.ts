@@ -22,6 +22,7 @@ export interface ObservedNode extends SurveyedNode, Omit<Reading, 'contact'> {
   readonly id: string;
   /** The short name on the page. */
   readonly name: string;
+  readonly atMs: number;
 }
 
 export interface Observation {
@@ -74,7 +75,7 @@ export class Surveyor {
       if (this.fingerprint !== before && round < MAX_REPEATS) continue;
       if (readings.every(({ server }) => server.view === null)) void this.returnToSeeds();
       this.observedAt = Date.now();
-      return { atMs, isContinuous, ...judged(readings) };
+      return { atMs, isContinuous, ...judged(readings, atMs) };
     }
   }
 
@@ -182,7 +183,7 @@ function fingerprintOf(readings: readonly Reading[]): string {
 }
 
 /** Applies the judgment of `sextet status`. */
-function judged(readings: readonly Reading[]): Pick<Observation, 'nodes' | 'problems' | 'nameOf'> {
+function judged(readings: readonly Reading[], atMs: number): Pick<Observation, 'nodes' | 'problems' | 'nameOf'> {
   const contacts: Contact[] = readings.map(({ contact }) => contact);
   const states = readings.flatMap(({ contact, server: { view, cluster, info } }) =>
     view === null ? [] : { name: contact.member.name, view, state: cluster.get('cluster_state') ?? null, info },
@@ -191,7 +192,7 @@ function judged(readings: readonly Reading[]): Pick<Observation, 'nodes' | 'prob
   const nameOf = namesFor(new Map(readings.map(({ contact, server }) => [contact.id!, server.address])));
   const observed = nodes.map((node, i) => {
     const { server, explained } = readings[i]!;
-    return { ...node, id: node.id!, name: nameOf(node.id!), server, explained };
+    return { ...node, id: node.id!, name: nameOf(node.id!), atMs, server, explained };
   });
   return { nodes: observed, problems, nameOf };
 }

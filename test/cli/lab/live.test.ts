@@ -19,6 +19,7 @@ function redis(nodes: () => string): (chunk: string) => string {
     if (command === `AUTH ${PASSWORD}`) isAuthenticated = true;
     else if (!isAuthenticated) return '-NOAUTH Authentication required.\r\n';
     if (command === 'CLUSTER NODES') return bulk(nodes());
+    if (command === 'CLUSTER MYID') return bulk(/^(\w+) \S+ myself/m.exec(nodes())?.[1] ?? '');
     if (command === 'CLUSTER INFO')
       return bulk('cluster_state:ok\r\ncluster_current_epoch:7\r\ncluster_my_epoch:7\r\n');
     if (command === 'INFO') return bulk('master_repl_offset:99\r\ndb0:keys=3,expires=0,avg_ttl=0\r\n');
@@ -120,7 +121,7 @@ describe('the lab connected to a running cluster', () => {
     const [node, other] = ports;
     const slot = await playback.ask(0, { about: 'slot', node, slot: 5 });
     const neighbour = await playback.ask(0, { about: 'node', node, other });
-    await expect(playback.ask(0, { about: 'cluster', node: 'x' })).rejects.toThrow('there is no node x');
+    expect(await playback.ask(0, { about: 'cluster', node: 'x' })).toBeNull();
     close();
     expect(slot?.facts).toContainEqual({ name: 'owner', value: node });
     expect(neighbour?.facts).toContainEqual({ name: 'primary', value: node });
@@ -156,7 +157,7 @@ test('a POST with an unknown action gets a response whose problem field describe
 });
 
 test('Watch.begin() rejects if the server is not in cluster mode', async () => {
-  const standalone = await serve(() => '-ERR This instance has cluster support disabled\r\n'.repeat(3));
+  const standalone = await serve(() => bulk('cluster_enabled:0\r\n'));
   const key = { user: null, password: null, tls: null };
   await expect(Watch.begin([{ address: standalone, key }])).rejects.toThrow(
     `127.0.0.1:${standalone.port} is not in cluster mode`,

@@ -81,11 +81,12 @@ async function startThree(name: string): Promise<RunningCluster> {
   return startCluster(dir, options, { step: () => {}, note: () => {} }, new AbortController().signal);
 }
 
-test('the lab prefers one port, where the browser keeps the progress, and a second lab takes another', async () => {
+test('the lab prefers one port, where the browser keeps the progress, and a second lab says that it takes another', async () => {
   const wasFree = await isFree(8379);
   const labs = [await startLab(), await startLab()];
   await Promise.all(labs.map((lab) => lab.end()));
   expect(labs.map(({ output }) => output.includes(':8379/'))).toEqual([wasFree, false]);
+  expect(labs.map(({ output }) => output.includes('Port 8379 is in use by'))).toEqual([!wasFree, true]);
 });
 
 test('--page-port chooses the port of the page', async () => {
@@ -116,11 +117,11 @@ test('the lab moves slots with their keys and kills a node in a sextet cluster',
     await playback.act(0, { kind: 'move', from: first, to: second, slots: [0, 3] });
     await playback.act(0, { kind: 'visit', node: second, line: 'GET {06S}' });
     await playback.act(0, { kind: 'kill', node: third });
-    const marks = await marksUntil(playback, ({ text }) => text === 'is down');
+    const marks = await marksUntil(playback, ({ text }) => text === 'is unreachable');
     expect(marks).toContain(`answer ${third}: -> Redirected to slot [0] located at 127.0.0.1:${first}`);
     expect(marks).toContainEqual(expect.stringContaining(`${second} does not own slot 0`));
     expect(marks).toContain(`answer ${second}: "here"`);
-    expect(marks).toContain(`turn ${third}: is down`);
+    expect(marks).toContain(`turn ${third}: is unreachable`);
     const { nodes } = (await playback.view()).picture;
     expect(nodes.find(({ name }) => name === second)?.slots[0]).toEqual([0, 3]);
     expect(await playback.ask(0, { about: 'slot', node: first, slot: 0 })).toMatchObject({
@@ -168,7 +169,7 @@ test.skipIf(browserPath === undefined)(
       await page.getByText(`${first} has more events than are shown`).waitFor();
       await page.getByRole('button', { name: new RegExp(`^Node ${second}: primary`) }).click();
       await page.getByRole('button', { name: 'Kill', exact: true }).click();
-      await page.getByRole('button', { name: new RegExp(`^Node ${second}: down`) }).waitFor();
+      await page.getByRole('button', { name: new RegExp(`^Node ${second}: unreachable`) }).waitFor();
       expect(received).toEqual([expect.stringContaining(`Stop ${second} with SHUTDOWN NOSAVE?`)]);
       expect(await lab.end()).toBe(EXIT_CODE_AFTER_SIGINT);
     } finally {
@@ -190,7 +191,7 @@ test('the lab observes a redis-server node and sends commands to it', async (con
     await connection?.call('CLUSTER', 'ADDSLOTSRANGE', 0, 16_383);
     const lab = await startLab(`127.0.0.1:${port}`);
     const { playback, close } = await openLive(lab.live, () => true);
-    await marksUntil(playback, ({ text }) => text === 'starts serving');
+    await expect.poll(async () => (await playback.view()).picture.report?.state).toBe('ok');
     await playback.act(0, { kind: 'type', node: String(port), line: 'SET a 1' });
     expect(await marksUntil(playback, ({ kind }) => kind === 'answer')).toContain(`answer ${port}: OK`);
     close();

@@ -57,7 +57,7 @@ function Entry({ lab, mark }: { lab: Lab; mark: Mark }): JSX.Element {
       disabled={!lab.backend.capabilities.time}
       onClick={() => lab.player.seek(mark.atMs)}
     >
-      <time>{momentText(lab, mark.atMs)}</time>
+      <time>{momentText(lab.backend.capabilities, mark.atMs)}</time>
       <span>{sentenceOf(mark, lab.scenario.exercise)}</span>
     </button>
   );

@@ -40,7 +40,7 @@ export function Why({ lab, node }: { lab: Lab; node: string }): JSX.Element {
         {about === 'slot' && <SlotInput slot={slot} onSlot={setSlot} />}
       </form>
       <div aria-live="polite">
-        {asked !== null && <p class="muted">{`${node} at ${momentText(lab, asked.atMs)}:`}</p>}
+        {asked !== null && <p class="muted">{`${node} at ${momentText(lab.backend.capabilities, asked.atMs)}:`}</p>}
         {asked?.answer === null && <p>No reply. The node is down, or it does not know the selected node.</p>}
       </div>
       <ShowsRules.Provider value={lab.scenario.exercise === undefined}>

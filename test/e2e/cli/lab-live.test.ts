@@ -1,0 +1,66 @@
+/** The steps of the live page's browser test, with the page's own text functions in place of a browser. */
+import { afterAll, beforeAll, describe, onTestFinished, test } from 'vitest';
+import { merged, sentenceOf } from '../../../src/lab/page/inspect/sentence.js';
+import { clockText } from '../../../src/lab/page/live/clock.js';
+import { badgesOf } from '../../../src/lab/page/stage/badges.js';
+import { roleOf } from '../../../src/lab/page/stage/node-text.js';
+import { slotCount } from '../../../src/lab/page/stage/owners.js';
+import type { Snapshot, View } from '../../../src/sim/playback/types.js';
+import { openLive } from '../../cli/lab/live-client.js';
+import { failover, grow, loseMajority, stall, Story, type Viewer } from '../lab/live-story.js';
+import { isWindows } from './cli-runner.js';
+
+function nodesOf({ nodes, atMs }: Snapshot): string[] {
+  return nodes.map((node) => {
+    const slots = node.role === 'primary' ? [`${slotCount(node)} slots`] : [];
+    const parts = [roleOf(node), ...slots, ...badgesOf(node, nodes, atMs).map(({ text }) => text)];
+    return `Node ${node.name}: ${parts.join(', ')}`;
+  });
+}
+
+async function viewerOf(address: string): Promise<Viewer> {
+  const { received, close } = await openLive(address.replace('#live=', 'live?key='), () => false);
+  onTestFinished(close);
+  const views = (): View[] => received.map((event) => JSON.parse(event.slice('data: '.length)));
+  let taken = 0;
+  return {
+    shown: async () => {
+      const all = views();
+      const { picture } = all.at(-1)!;
+      const { headline, state = '', problems = [], findings = [] } = picture.report ?? {};
+      const marks = merged(all.flatMap((view) => view.marks).sort((a, b) => a.atMs - b.atMs));
+      const log = marks.map((mark) => `${clockText(mark.atMs)} ${sentenceOf(mark)}`);
+      const nodes = nodesOf(picture);
+      return {
+        headline: headline?.text ?? '',
+        state,
+        problems,
+        findings: findings.map(({ what }) => what),
+        nodes,
+        log,
+      };
+    },
+    takeHistory: async () => {
+      const fresh = views().slice(taken);
+      taken += fresh.length;
+      return fresh.flatMap(({ picture }) => [picture.report?.headline.text, ...nodesOf(picture)]).join('\n');
+    },
+  };
+}
+
+// Windows cannot suspend a process.
+describe.skipIf(isWindows)('the live page agrees with status', () => {
+  let story: Story;
+  beforeAll(() => {
+    story = new Story(null);
+    return story.create();
+  });
+  afterAll(() => story.end());
+
+  test.for([
+    ['while all nodes are suspended, and afterwards', stall],
+    ['in a failover, and names the nodes that the logs name', failover],
+    ['and with doctor, when clients get CLUSTERDOWN', loseMajority],
+    ['during add-node and rebalance', grow],
+  ] as const)('%s', async ([, step]) => step(story, await viewerOf(await story.startLab())));
+});

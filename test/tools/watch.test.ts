@@ -1,0 +1,163 @@
+/** What the live view concludes from successive readings of a cluster, including those that real nodes rarely give. */
+import { afterEach, describe, expect, onTestFinished, test } from 'vitest';
+import { EventTeller } from '../../src/tools/watch/events.js';
+import { namesFor } from '../../src/tools/watch/names.js';
+import { Reporter } from '../../src/tools/watch/report.js';
+import { SlotTracker } from '../../src/tools/watch/slot-tracker.js';
+import { Surveyor } from '../../src/tools/watch/surveyor.js';
+import { closeServers, serve } from './mock-server.js';
+
+afterEach(closeServers);
+
+interface FakeNode {
+  id: string;
+  port: number;
+  isUp: boolean;
+  slots: string;
+  primary: FakeNode | null;
+  knows: FakeNode[];
+  failed: FakeNode[];
+  counters: Record<string, number>;
+}
+
+const bulk = (text: string): string => `$${text.length}\r\n${text}\r\n`;
+
+function replyOf(node: FakeNode, command: string): string {
+  const lineOf = (one: FakeNode): string => {
+    const flags = [one === node && 'myself', one.primary ? 'slave' : 'master', node.failed.includes(one) && 'fail'];
+    return `${one.id} 127.0.0.1:${one.port}@1 ${flags.filter(Boolean)} ${one.primary?.id ?? '-'} 0 0 7 connected ${one.slots}`;
+  };
+  const counters = Object.entries(node.counters).map(([name, value]) => `cluster_stats_messages_${name}:${value}`);
+  if (command.includes('MYID')) return bulk(node.id);
+  if (command.includes('NODES')) return bulk(node.knows.map(lineOf).join('\n'));
+  if (/CLUSTER.*INFO/s.test(command)) return bulk(['cluster_state:ok', ...counters].join('\r\n'));
+  return command.includes('INFO') ? bulk('cluster_enabled:1\r\n# Keyspace\r\n') : '-ERR unknown command\r\n';
+}
+
+/** A and B are primaries, and C replicates A. `step` surveys them, and returns the events with these names. */
+async function watchThree() {
+  const nodes: FakeNode[] = [];
+  for (const [letter, slots] of Object.entries({ a: '0-99', b: '100-16383', c: '' })) {
+    const node: FakeNode = {
+      id: letter.repeat(40),
+      port: 0,
+      isUp: true,
+      slots,
+      primary: null,
+      knows: nodes,
+      failed: [],
+      counters: {},
+    };
+    const commandsIn = (chunk: string): string[] => chunk.split(/\*\d\r\n/).slice(1);
+    const answer = (chunk: string) =>
+      node.isUp
+        ? commandsIn(chunk)
+            .map((one) => replyOf(node, one))
+            .join('')
+        : null;
+    node.port = (await serve(answer)).port;
+    nodes.push(node);
+  }
+  const [a, b, c] = nodes as [FakeNode, FakeNode, FakeNode];
+  c.primary = a;
+  const seeds = [{ address: { host: '127.0.0.1', port: a.port }, key: { user: null, password: null, tls: null } }];
+  const surveyor = await Surveyor.begin(seeds, async () => seeds);
+  onTestFinished(() => surveyor.close());
+  const [slots, teller, reporter] = [new SlotTracker(), new EventTeller(), new Reporter()];
+  const named = (text: string) => nodes.reduce((all, { port }, i) => all.replaceAll(String(port), 'ABC'[i]!), text);
+  let atMs = 0;
+  const step = async (isContinuous = true) => {
+    const seen = await surveyor.observe();
+    atMs += 250;
+    const now = { ...seen, atMs, isContinuous, nodes: seen.nodes.map((node) => ({ ...node, atMs })) };
+    slots.update(now);
+    const events = teller.tell(now, slots).map(({ who, text }) => named(`${who ?? ''} ${text}`.trim()));
+    return { events, headline: named(reporter.report(now, slots).headline.text), ids: now.nodes.map(({ id }) => id) };
+  };
+  await step();
+  return { a, b, c, step };
+}
+
+describe('events', () => {
+  test('FAIL is credited to the node that has sent the message', async () => {
+    const { a, b, c, step } = await watchThree();
+    Object.assign(b, { failed: [a], counters: { fail_received: 1 } });
+    Object.assign(c, { failed: [a], counters: { fail_sent: 2 } });
+    expect((await step()).events).toEqual(['C marks A as FAIL']);
+  });
+
+  test('FAIL is credited to no node if each has only received the message', async () => {
+    const { a, b, c, step } = await watchThree();
+    for (const node of [b, c]) Object.assign(node, { failed: [a], counters: { fail_received: 1 } });
+    expect((await step()).events).toEqual(['A is marked FAIL']);
+  });
+
+  test.each([
+    [
+      { 'auth-req_sent': 2, 'auth-ack_received': 1 },
+      ['C requests votes in epoch 7', 'C is elected primary in epoch 7'],
+    ],
+    [{}, ['C is now a primary']],
+  ])('a promotion is an election only if votes have arrived, and is no migration: %j', async (counters, told) => {
+    const { a, c, step } = await watchThree();
+    Object.assign(c, { primary: null, slots: a.slots, counters });
+    Object.assign(a, { primary: c, slots: '' });
+    expect((await step()).events.toSorted()).toEqual([...told, 'A is now a replica of C'].sort());
+  });
+
+  test('changes during a pause get neither a time of their own nor a cause', async () => {
+    const { a, b, step } = await watchThree();
+    Object.assign(b, { failed: [a], counters: { fail_sent: 2 } });
+    expect((await step(false)).events).toEqual(['While the lab was not watching: A is marked FAIL']);
+  });
+});
+
+describe.each([
+  ['two nodes claim', '0-99', '99-16383', 'A, B claim the same slots.'],
+  ['no node claims', '0-98', '100-16383', '1 slot has no reachable primary.'],
+])('a slot that %s', (_, first, second, headline) => {
+  test('is reported when it is seen a second time', async () => {
+    const { a, b, step } = await watchThree();
+    [a.slots, b.slots] = [first, second];
+    expect((await step()).headline).not.toBe(headline);
+    expect((await step()).headline).toBe(headline);
+  });
+
+  test('has migrated if it then has a new owner', async () => {
+    const { a, b, step } = await watchThree();
+    [a.slots, b.slots] = [first, second];
+    await step();
+    [a.slots, b.slots] = ['0-98', '99-16383'];
+    expect(await step()).toMatchObject({ headline: 'Slots are migrating from A to B.' });
+    await expect.poll(async () => (await step()).events).toEqual(['A stops migrating to B after 1 slot']);
+  });
+});
+
+describe('members', () => {
+  test('a seed that the others have forgotten leaves, although it still lists them', async () => {
+    const { a, b, c, step } = await watchThree();
+    for (const node of [b, c]) node.knows = [b, c];
+    expect(await step()).toMatchObject({ events: ['A leaves the cluster'], ids: [b.id, c.id] });
+    expect(a.knows).toHaveLength(3);
+  });
+
+  test('a node that was reset does not make the unreachable nodes leave', async () => {
+    const { a, b, c, step } = await watchThree();
+    Object.assign(c, { knows: [c], primary: null });
+    a.isUp = b.isUp = false;
+    expect((await step()).ids).toEqual([a.id, b.id, c.id]);
+  });
+
+  test('a new cluster at the address of a seed replaces the old one', async () => {
+    const { a, b, c, step } = await watchThree();
+    [a, b, c].forEach((node, i) => Object.assign(node, { id: String(i).repeat(40) }));
+    await expect.poll(async () => (await step()).ids).toEqual([a.id, b.id, c.id]);
+  });
+});
+
+test('a node whose address another has taken is named by its ID', () => {
+  const address = { host: '127.0.0.1', port: 7000 };
+  const [old, fresh] = ['a'.repeat(40), 'b'.repeat(40)];
+  const nameOf = namesFor(new Map([old, fresh].map((id) => [id, address])));
+  expect([old, fresh].map(nameOf)).toEqual(['aaaaaaaa', '7000']);
+});
