@@ -150,7 +150,7 @@ describe('members', () => {
 
   test('a new cluster at the address of a seed replaces the old one', async () => {
     const { a, b, c, step } = await watchThree();
-    [a, b, c].forEach((node, i) => Object.assign(node, { id: String(i).repeat(40) }));
+    for (const [i, node] of [a, b, c].entries()) node.id = String(i).repeat(40);
     await expect.poll(async () => (await step()).ids).toEqual([a.id, b.id, c.id]);
   });
 });

@@ -59,7 +59,7 @@ function describeClusterDown({ nodes, nameOf }: Observation): LiveHeadline | nul
   const unreachable = nodes.filter(({ line }) => line === null);
   const detail = [
     ...(unreachable.length > 0 ? [`${subject(unreachable, 'is', 'are')} unreachable.`] : []),
-    `The reason of ${first.name}: ${whyDown(first, nameOf)}.`,
+    `${first.name} says: ${whyDown(first, nameOf)}.`,
     ...(candidates.length > 0 ? [`${subject(candidates, 'is', 'are')} requesting votes.`] : []),
   ].join(' ');
   // A replica redirects its clients to a primary.

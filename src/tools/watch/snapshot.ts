@@ -51,8 +51,8 @@ function reasonOf(cluster: Fields): string {
   if (assigned < SLOT_COUNT) return `${SLOT_COUNT - assigned} slots have no owner`;
   if (failed > 0) return `the owner of ${failed} slots has failed`;
   return count(cluster, 'cluster_slots_pfail') > 0
-    ? 'it cannot reach a majority of the primaries'
-    : 'it has just started, or has just regained a majority of the primaries';
+    ? 'this node cannot reach a majority of the primaries'
+    : 'this node has just started, or has just regained a majority of the primaries';
 }
 
 function openSlotsOf({ moves }: NodeLine, nameOf: NameOf): OpenSlots[] {
