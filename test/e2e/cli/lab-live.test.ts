@@ -58,9 +58,9 @@ describe.skipIf(isWindows)('the live page agrees with status', () => {
   afterAll(() => story.end());
 
   test.for([
-    ['while all nodes are suspended, and afterwards', stall],
     ['in a failover, and names the nodes that the logs name', failover],
     ['and with doctor, when clients get CLUSTERDOWN', loseMajority],
     ['during add-node and rebalance', grow],
+    ['while all nodes are suspended, and afterwards', stall],
   ] as const)('%s', async ([, step]) => step(story, await viewerOf(await story.startLab())));
 });

@@ -116,6 +116,7 @@ function logHas(page: Viewer, pattern: string): Promise<void> {
   return read(page, 'log').toContainEqual(expect.stringMatching(pattern));
 }
 
+/** The resumed nodes may suspect each other and fail over, so no step that expects certain roles can follow. */
 export async function stall(story: Story, page: Viewer): Promise<void> {
   const names = (await story.status()).nodes.map(({ name }) => name);
   await story.sextet('node', 'pause', ...names);
@@ -191,7 +192,7 @@ export async function loseMajority(story: Story, page: Viewer): Promise<void> {
     expect(findings).not.toEqual([]);
     for (const finding of findings)
       expect(
-        doctor.findings.some(({ what }) => finding.includes(what)),
+        doctor.some(({ what }) => finding.includes(what)),
         finding,
       ).toBe(true);
   };

@@ -55,7 +55,7 @@ describe.skipIf(browserPath === undefined)('the live page in a browser', () => {
     await page.goto(await story.startLab(...pagePort));
     await agrees(story, viewer, 'ok');
 
-    for (const step of [stall, failover, loseMajority, grow, removeSeed]) await step(story, viewer);
+    for (const step of [failover, loseMajority, grow, removeSeed, stall]) await step(story, viewer);
     await restart(story, viewer, async () => {
       await page.reload();
       await agrees(story, viewer, 'down');
