@@ -1,8 +1,8 @@
 /**
  * Tells what has changed between two observations.
  *
- * A flag does not say who decided it: a node has FAIL for a peer whether it counted the reports or only got the message.
- * A node is therefore named as a cause only if its count of that message in CLUSTER INFO has grown as well.
+ * A flag does not say who decided it: a node has FAIL for a peer whether it counted the reports or was only told. A
+ * node is therefore named as a cause only if its count of that message in CLUSTER INFO has grown as well.
  */
 import { isDurable } from '../../client/durability.js';
 import { count, field } from '../../client/info.js';

@@ -1,8 +1,9 @@
 /**
  * Follows the owners of the slots from one observation to the next.
  *
- * While a slot is handed over, both nodes claim it for a moment, and if the nodes are read just before and after, neither
- * does. A slot therefore stays with its owner until such a state has been seen twice, or until the migration ends.
+ * While a slot is handed over, both nodes claim it for a moment. If the target is read before that and the source
+ * after it, neither does. A slot therefore stays with its owner until such a state has been seen twice, and for as long
+ * as it is marked MIGRATING.
  */
 import { rangesOf, SLOT_COUNT, type SlotRange } from '../plan.js';
 import type { Observation, ObservedNode } from './surveyor.js';
