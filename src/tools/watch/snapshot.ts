@@ -1,8 +1,11 @@
 /** Converts the nodes of a survey into the snapshots that the page draws. */
 import type { NodeLine } from '../../client/cluster-nodes.js';
-import { count, field, type Fields } from '../../client/info.js';
+import { count, field } from '../../client/info.js';
 import type { NodeSnapshot, OpenSlots } from '../../sim/playback/types.js';
-import { SLOT_COUNT, type SlotRange } from '../plan.js';
+import { isFailing } from '../doctor/finding.js';
+import { countSlots, SLOT_COUNT, type SlotRange } from '../plan.js';
+import type { View } from '../topology.js';
+import { counted } from '../user-error.js';
 import { electionIn, reasonIn } from './explained.js';
 import type { NameOf } from './names.js';
 import type { ObservedNode } from './surveyor.js';
@@ -42,17 +45,19 @@ export function isDown({ server }: ObservedNode): boolean {
 }
 
 export function whyDown({ server, explained }: ObservedNode, nameOf: NameOf): string {
-  return reasonIn(explained, nameOf) ?? reasonOf(server.cluster);
+  return reasonIn(explained, nameOf) ?? reasonOf(server.view, nameOf);
 }
 
-/** Derives the reason for CLUSTERDOWN from CLUSTER INFO, for servers without CLUSTER EXPLAIN. */
-function reasonOf(cluster: Fields): string {
-  const [assigned, failed] = [count(cluster, 'cluster_slots_assigned'), count(cluster, 'cluster_slots_fail')];
-  if (assigned < SLOT_COUNT) return `${SLOT_COUNT - assigned} slots have no owner`;
-  if (failed > 0) return `the owner of ${failed} slots has failed`;
-  return count(cluster, 'cluster_slots_pfail') > 0
-    ? 'this node cannot reach a majority of the primaries'
-    : 'this node has just started, or has just regained a majority of the primaries';
+/** Derives the reason for CLUSTERDOWN from CLUSTER NODES, for servers without CLUSTER EXPLAIN. */
+function reasonOf(view: View | null, nameOf: NameOf): string {
+  const owners = [...(view?.lines.values() ?? [])].filter(({ slots }) => slots.length > 0);
+  const unassigned = SLOT_COUNT - countSlots(owners.flatMap(({ slots }) => slots));
+  const failed = owners.find(({ flags }) => flags.includes('fail'));
+  if (2 * owners.filter(isFailing).length >= Math.max(owners.length, 1))
+    return 'this node cannot reach a majority of the primaries';
+  if (unassigned > 0) return `${counted(unassigned, 'slot has', 'slots have')} no owner`;
+  if (failed) return `the slots of ${nameOf(failed.id)} are not served because it is marked FAIL`;
+  return 'this node has just started, or has just regained a majority of the primaries';
 }
 
 function openSlotsOf({ moves }: NodeLine, nameOf: NameOf): OpenSlots[] {
