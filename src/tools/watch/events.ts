@@ -143,15 +143,17 @@ function isElected(change: Change): boolean {
 
 /** The winner's config epoch is that of its election. Redis does not report the epoch of an undecided one. */
 function epochOf(change: Change): string {
-  const { line, explained, server } = change.is;
+  const { line, explained } = change.is;
   const epoch = isElected(change) ? line?.configEpoch : electionIn(explained)?.epoch;
-  return epoch === undefined || isDurable(server.info) ? '' : ` in epoch ${epoch}`;
+  return epoch === undefined ? '' : ` in epoch ${epoch}`;
 }
 
 function roleChangeOf(change: Change, nameOf: NameOf): Event[] {
-  const [was, { name, line }] = [change.was.line!, change.is];
+  const [was, { name, line, server }] = [change.was.line!, change.is];
   if (isElected(change)) return [[name, `is elected primary${epochOf(change)}`]];
-  if (line!.role === 'primary') return was.role === 'primary' ? [] : [[name, 'is now a primary']];
+  // The votes of `durability quorum` have no counter, so its election cannot be told from a takeover.
+  const term = isDurable(server.info) ? ` in term ${count(server.info, 'durability_term')}` : '';
+  if (line!.role === 'primary') return was.role === 'primary' ? [] : [[name, `is now a primary${term}`]];
   if (line!.primaryId === null || line!.primaryId === was.primaryId) return [];
   return [[name, `${was.role === 'primary' ? 'is now a replica of' : 'now replicates'} ${nameOf(line!.primaryId)}`]];
 }
