@@ -17,7 +17,7 @@ export const AREAS = {
     'official-external diff compaction limits allocations',
     'caching/ clients/ streams/ encoding process/long-values',
   ),
-  profiles: area('the profiles of Valkey 9 and Redis 8', 'profile formats cluster-modern'),
+  profiles: area('the profiles of Valkey 9 and Redis 8, and ElastiCache', 'profile formats cluster-modern managed'),
   server: area(
     'the process, connections, configuration and TLS',
     'official-spawned matched-lines containers',

@@ -76,8 +76,8 @@ export const PARTS = [
     long: [],
   }),
   part('browser', 'the lab in Chromium', `SEXTET_BROWSER=1 ${VITEST} --maxWorkers 1`, {
-    // One checksum and one edit. test/sim/lessons and test/lab play every lesson without a browser.
-    ci: ['e2e/lab/runs e2e/lab/editor -t seed.1.gives|takes.back'],
+    // One checksum, one lesson and one edit. test/sim/lessons and test/lab play every lesson without a browser.
+    ci: ['e2e/lab/runs e2e/lab/answers e2e/lab/editor -t seed.1.gives|each.wrong.answer|Undo.takes.back'],
     release: ['test/e2e/lab/ test/e2e/cli/lab'],
     long: [],
   }),
@@ -461,6 +461,10 @@ export const PARTS = [
     release: [''],
   }),
   part('platform-types', 'the types of each module match its JavaScript (downloads attw)', 'test/platforms/types.mjs'),
+  part('managed', 'public reports about ElastiCache, with their libraries (downloads them)', js('managed/run.mjs'), {
+    release: [''],
+    long: [],
+  }),
   part('upstash', "Upstash's and Vercel's clients on the REST endpoint (downloads them)", js('upstash/run.mjs'), {
     release: [''],
   }),

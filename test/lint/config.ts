@@ -79,6 +79,11 @@ export const PACKAGE_IMPORTERS: ReadonlyMap<string, string> = new Map([
   ['ioredis', 'src/embed/'], // an optional peer dependency, for `sextet/ioredis`
   ['preact', 'src/lab/page/'],
   ['preact/hooks', 'src/lab/page/'],
+  // These two files are downloaded when an exercise opens.
+  ...['commands', 'lang-javascript', 'language', 'lint', 'state', 'view'].map(
+    (name) => [`@codemirror/${name}`, 'src/lab/page/exercise/code-'] as const,
+  ),
+  ['@lezer/highlight', 'src/lab/page/exercise/code-'],
 ]);
 
 /** The Node.js modules that a pure layer may import, because they have no side effects. */
