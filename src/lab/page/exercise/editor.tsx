@@ -75,12 +75,14 @@ function useEditor(host: RefObject<HTMLElement | null>, session: ExerciseSession
         if (signal.aborted) return;
         const editor = new CodeEditor(host.current!, session.draft, listener);
         signal.onabort = () => editor.destroy();
-        // A student who returns from a replay has already read the task.
-        if (session.report !== null) editor.focus();
         setLoaded({ editor, failure: null });
       })
       .catch((error: unknown) => setLoaded({ editor: null, failure: String(error) }));
     return () => lifetime.abort();
   }, [session]);
+  useLayoutEffect(() => {
+    // A student who returns from a replay has already read the task.
+    if (session.report !== null) loaded.editor?.focus();
+  }, [loaded, session]);
   return loaded;
 }
