@@ -6,7 +6,7 @@ import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { LESSONS } from '../../../src/sim/lessons/table.js';
 import { TIE } from '../../../src/sim/lessons/tie.js';
-import { after, join, kill, split, start, type } from '../../../src/sim/lessons/helpers.js';
+import { after, join, kill, split, start, type, visit } from '../../../src/sim/lessons/helpers.js';
 import type { Action, Snapshot } from '../../../src/sim/playback/types.js';
 import { STAGES } from '../../../src/tools/project/grade.js';
 import { LessonDriver } from './lesson-driver.js';
@@ -313,6 +313,7 @@ describe('lessons', () => {
     ['meeting',  kill('9999'),                    'An action failed: there is no node 9999.'],
     ['meeting',  type('7001', 'PING'),            '7001 replied: PONG.'],
     ['meeting',  type('7001', 'BLPOP moon 0'),    '7001 has not replied to BLPOP moon 0.'],
+    ['spare',    visit('7001', 'PING'),           '7001 did not reply.'],
     ['meeting',  { kind: 'add' },                 '7005 was added.'],
     ['meeting',  { kind: 'clients', count: 1 },   'No node has failed, changed its role or got slots.'],
     ['meeting',  { kind: 'pause', node: '7001' }, '7001 is paused. 7001 is marked FAIL. 7004 became a primary.'],

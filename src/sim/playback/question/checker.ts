@@ -118,12 +118,16 @@ export class QuestionChecker {
     const [command, waiting] = [commands.at(-1), this.exchanges.pending.at(-1)];
     const sentences = [
       ...(refusal === null ? [] : [`An action failed: ${shortened(refusal)}.`]),
-      ...(command === undefined ? [] : [`${command.node} replied: ${shortened(command.reply)}.`]),
+      ...(command === undefined ? [] : [describeReply(command)]),
       ...(waiting === undefined ? [] : [`${waiting.node} has not replied to ${shortened(waiting.line)}.`]),
       ...describeEffects(before, now),
     ];
     return sentences.join(' ') || 'No node has failed, changed its role or got slots.';
   }
+}
+
+function describeReply({ node, reply }: Exchange): string {
+  return reply === `no reply from ${node}` ? `${node} did not reply.` : `${node} replied: ${shortened(reply)}.`;
 }
 
 /** Returns the start of the first line, without a final period. */
