@@ -93,7 +93,7 @@ async function bundleGrader(plugins) {
 async function buildLab() {
   const { build } = await import('vite');
   const { readDeciders } = await import('./rule-code.mjs');
-  const { withoutProse } = await import('./lab-prose.mjs');
+  const { withoutJudgments, withoutProse } = await import('./lab-prose.mjs');
   const replacements = replacing({ ...(await extractCommandDocs()), ...WITHOUT_SERVICES });
   const inputs = new Set();
   const recordInputs = {
@@ -109,7 +109,7 @@ async function buildLab() {
     root: join(ROOT, 'src', 'lab', 'page'),
     base: './',
     logLevel: 'error',
-    plugins: [replacing(WITHOUT_SERVICES), recordInputs],
+    plugins: [replacing(WITHOUT_SERVICES), withoutJudgments, recordInputs],
     resolve: { alias: BROWSER_ALIASES },
     // Set explicitly. Otherwise a build started from a test would use development mode and embed local paths.
     oxc: { jsx: { runtime: 'automatic', importSource: 'preact', development: false } },
