@@ -58,6 +58,7 @@ export class EventTeller {
     });
     const seen = changes.filter(({ isSeen }) => isSeen);
     const states = changes.filter(({ was, is }) => isDown(was) !== isDown(is)).map(({ is }) => is);
+    const stops = (node: ObservedNode) => (seen.some(({ is }) => is === node) ? 'stops serving' : 'is not serving');
     return [
       ...before.nodes
         .filter(({ id }) => !now.nodes.some((node) => node.id === id))
@@ -67,7 +68,7 @@ export class EventTeller {
         newlyFlagged(change, 'fail?').map((id): Event => [change.is.name, `marks ${now.nameOf(id)} as PFAIL`]),
       ),
       ...failuresIn(changes, before, now.nameOf),
-      ...states.filter(isDown).map((node): Event => [node.name, `stops serving: ${whyDown(node, now.nameOf)}`]),
+      ...states.filter(isDown).map((node): Event => [node.name, `${stops(node)}: ${whyDown(node, now.nameOf)}`]),
       ...electionsIn(seen),
       ...changes.flatMap((change) => roleChangeOf(change, now.nameOf)),
       ...states.filter((node) => !isDown(node)).map(({ name }): Event => [name, 'starts serving']),
