@@ -2,6 +2,8 @@
  * Checks cluster membership: failed nodes, nodes that do not know each other, and the quorum for failover. What each
  * node reports about itself in CLUSTER NODES is compared with what the other nodes report about it.
  */
+import { SERVICE_VALUES } from '../../base/services/names.js';
+import { serviceOf } from '../../base/services/table.js';
 import { isShardWaiting } from '../../client/durability.js';
 import { counted } from '../user-error.js';
 import { formatAddress, isLoopback } from '../../client/address.js';
@@ -149,10 +151,16 @@ export const notInCluster: Rule = (report) => {
   })(report);
 };
 
+/** A service with a single shard cannot have more primaries. */
+function hasFixedShape({ open }: ClusterReport): boolean {
+  const services = open.map(({ settings }) => field(settings, 'managed-service'));
+  return services.some((service) => SERVICE_VALUES.includes(service) && serviceOf(service).isSingleShard);
+}
+
 export const failoverQuorum: Rule = (report) => {
   const serving = primariesOf(report).filter(({ slots }) => slots.length > 0);
   const size = report.topology.members.size;
-  if (size < 2 || serving.length === 0 || hasQuorumDurability(report)) return [];
+  if (size < 2 || serving.length === 0 || hasQuorumDurability(report) || hasFixedShape(report)) return [];
   if (serving.length < PRIMARIES_FOR_FAILOVER && report.topology.unqueried.length === 0) {
     const what = `only ${counted(serving.length, 'primary serves', 'primaries serve')} slots: if one fails, no majority remains for a failover`;
     return [{ ...hint(what, 'use at least three primaries'), at: [] }];

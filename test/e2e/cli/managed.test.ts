@@ -35,6 +35,14 @@ test('exec prints the hint of a refusal', async () => {
   expect(output).toMatch(/unknown command 'keys'.*sextet: ElastiCache Serverless refuses KEYS\. Use SCAN/s);
 });
 
+test("inside exec, sextet's tools break no rule", async () => {
+  const program = `for (const tool of ['status', 'doctor'])
+    child_process.execFileSync(process.execPath, [${JSON.stringify(CLI_PATH)}, tool], { stdio: 'inherit' })`;
+  const output = await sextet('exec --like elasticache-serverless --', {}, process.execPath, '-e', program);
+  expect(output).toMatch(/^0 /);
+  expect(output).not.toMatch(/service rule|three primaries/);
+});
+
 test("with --tls, exec lets Node.js trust the certificate and keeps the user's CAs", async () => {
   writeFileSync(join(cwd, 'own.pem'), rootCertificates[0]);
   const program = `const { REDIS_HOST, REDIS_PORT, NODE_EXTRA_CA_CERTS } = process.env;
@@ -66,6 +74,7 @@ test('up runs Serverless from sextet.toml, keeps it through restarts, and drops 
   await sextet('node cache kill node-1');
   expect(await sextet('up --detach')).toMatch(/^0 /);
   expect([await sextet('cli cache GET a'), await sextet('cli cache CLUSTER SLOTS')]).toEqual(['0 1\n', view]);
+  expect(await sextet('doctor cache')).not.toContain('three primaries');
   expect(await sextet('status')).toMatch(/^0 .*rediss:..localhost:/s);
   expect(await sextet('down')).toMatch(/^0 /);
   describe('primaries = 1');
