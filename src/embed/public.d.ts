@@ -252,7 +252,8 @@ export interface CommonOptions {
   readonly control?: boolean;
   /**
    * [What you run in production](PROFILES.md#say-what-you-run), such as `'redis:7.4-alpine'`, `'valkey/valkey:9'`,
-   * `'upstash'` or [`'elasticache'`](ELASTICACHE.md). It sets the defaults of `compat`, `modules` and `rest`.
+   * `'upstash'` or [`'elasticache'`](ELASTICACHE.md). It sets the defaults of `compat`, `modules` and `rest`. A
+   * service's rules bind your clients, but not `command()`.
    *
    * @example
    * const server = await startServer({ like: 'redis:8' });
