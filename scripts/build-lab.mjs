@@ -34,7 +34,7 @@ const BROWSER_GLOBALS = { inject: { Buffer: ['buffer', 'Buffer'] } };
 
 /** A scenario cannot set `managed-service` (sim/playback/bounds.ts), so the lab never calls these two files. */
 const WITHOUT_SERVICES = {
-  'src/base/services/table.ts': 'export const findService = null, settingsOf = null, versionsOf = null;',
+  'src/base/services/table.ts': 'export const findService = null, settingsOf = null;',
   'src/node/service/service-rules.ts': 'export const ServiceRules = null;',
 };
 

@@ -6,8 +6,8 @@ import { formatReport, rulesOf } from '../../src/embed/check/report.js';
 import type { EmbeddedServer } from '../../src/embed/in-process/server.js';
 import type { LogEntry } from '../../src/embed/public.js';
 import { startCluster, startServer } from '../../src/embed/start.js';
-import { connect } from '../../src/tools/net/access.js';
-import { Connection } from '../../src/tools/net/connection.js';
+import { contactAddress } from '../../src/tools/admin/survey.js';
+import { withDeployment } from '../../src/tools/net/deployment.js';
 
 const SERVERLESS = 'elasticache-serverless:9.1';
 
@@ -98,21 +98,20 @@ test('a single Serverless server serves a cluster client, and keeps its rules th
   expect([await clientOf(server).cluster('COUNTKEYSINSLOT', 15495), hints]).toEqual([1, []]);
 });
 
-test("a tool's connection is exempt, unless it stands in for a user's client", async () => {
-  const address = closing(await startServer(imitating(SERVERLESS).options));
-  const key = { user: null, password: null, tls: null };
-  const opened = await Promise.all([
-    Connection.open(address, null),
-    connect({ address, key }),
-    Connection.open(address, { ...key, isUserClient: true }),
-    connect({ address, key: { ...key, isUserClient: true } }),
-    Connection.reach(address, null),
-  ]);
-  const replies = await Promise.all(
-    (opened as Connection[]).map((each) => each.ask('KEYS', '*').finally(() => each.close())),
-  );
-  expect(replies.map(Array.isArray)).toEqual([true, true, false, false, false]);
-});
+test.each([false, true])(
+  'a tool that has only an address is exempt, unless isUserClient (%s)',
+  async (isUserClient) => {
+    const { host, port } = closing(await startServer(imitating(SERVERLESS).options));
+    const address = { host, port };
+    const key = { user: null, password: null, tls: null, isUserClient };
+    const { connection } = await contactAddress({ address, key }, null);
+    const other = await withDeployment({ addresses: [address], credentials: key, sentinel: null }, (deployment) =>
+      deployment.connect(address),
+    );
+    for (const each of [connection!, other])
+      expect(Array.isArray(await each.ask('KEYS', '*').finally(() => each.close()))).toBe(!isUserClient);
+  },
+);
 
 test('the cluster check lists every broken rule, and no command fails', async () => {
   const { hints, options } = imitating(SERVERLESS);

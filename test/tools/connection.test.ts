@@ -3,7 +3,6 @@ import { once } from 'node:events';
 import { createServer } from 'node:net';
 import { afterEach, expect, onTestFinished, test } from 'vitest';
 import { OWN_CONNECTION_MARK } from '../../src/base/services/own-connection.js';
-import { type ClientHost, REAL_HOST } from '../../src/tools/net/client-host.js';
 import { Connection } from '../../src/tools/net/connection.js';
 import { ReplyError } from '../../src/resp/reply-reader.js';
 import { ReplyDecoder } from '../../src/tools/net/reply-decoder.js';
@@ -66,7 +65,7 @@ test('a user name is sent with the password', async () => {
   const requests: string[] = [];
   const address = await serve((request) => (requests.push(request) > 0 ? '+OK\r\n' : null));
   (await Connection.open(address, { user: 'app', password: 'secret', tls: null })).close();
-  expect(requests).toEqual([`${OWN_CONNECTION_MARK}*3\r\n$4\r\nAUTH\r\n$3\r\napp\r\n$6\r\nsecret\r\n`]);
+  expect(requests).toEqual(['*3\r\n$4\r\nAUTH\r\n$3\r\napp\r\n$6\r\nsecret\r\n']);
 });
 
 test('a server that owes a reply may be silent only for the given time', async () => {
@@ -101,11 +100,12 @@ test.each([
   await closed;
 });
 
-test('a server on another machine gets no mark', async () => {
+test('only a node that is known to imitate a service gets the mark', async () => {
   const requests: string[] = [];
   const address = await serve((request) => (requests.push(request) > 0 ? '+PONG\r\n' : null));
-  const dial: ClientHost['dial'] = (...args) => ({ ...REAL_HOST.dial(...args), isLocal: () => false });
-  const connection = await Connection.open(address, null, { host: { ...REAL_HOST, dial } });
-  await connection.call('PING').finally(() => connection.close());
-  expect(requests).toEqual(['*1\r\n$4\r\nPING\r\n']);
+  for (const login of [null, { password: null, tls: null, hasService: true }]) {
+    const connection = await Connection.open(address, login);
+    await connection.call('PING').finally(() => connection.close());
+  }
+  expect(requests).toEqual(['*1\r\n$4\r\nPING\r\n', `${OWN_CONNECTION_MARK}*1\r\n$4\r\nPING\r\n`]);
 });

@@ -1,8 +1,11 @@
 /**
  * The first bytes of a connection that belongs to sextet itself, which the rules of a managed service do not bind.
  *
- * They are empty lines, which Redis skips without a reply or a trace: `redis-cli --pipe` and a loading replica send
- * such lines too. A command would show in a real server's statistics, MONITOR and ACL LOG. The mix of line ends keeps a
- * terminal or a text file from producing the mark. It is no secret, and grants nothing: AUTH and the ACL still apply.
+ * They are empty lines, which need no reply and no login. A stricter server than Redis, such as a proxy, closes the
+ * connection after them, so a tool sends them only to a node that it knows to imitate a service. The mix of line ends
+ * keeps a terminal or a text file from producing the mark. It is no secret, and AUTH and the ACL still apply.
  */
 export const OWN_CONNECTION_MARK = '\r\n\n\r\n\r\n\n\n\r\n';
+
+/** The field in INFO that tells a tool without the mark to connect again with it. */
+export const SERVICE_FIELD = 'sextet_managed_service';

@@ -187,15 +187,10 @@ export function allRules(): readonly Rule[] {
   return RULES;
 }
 
-/** The engine versions of a service, oldest first. */
-export function versionsOf(name: ServiceName): EngineVersion[] {
-  return engineVersionsOf(name);
-}
-
 /** A partial version is the newest of its series. Returns null if the service has no such engine. */
 export function findService(name: ServiceName, given: readonly number[]): Service | null {
   const matches = (each: string): boolean => given.every((part, i) => String(part) === each.split('.')[i]);
-  const version = versionsOf(name).findLast(matches);
+  const version = engineVersionsOf(name).findLast(matches);
   return version === undefined ? null : serviceOf(`${name}:${version}`);
 }
 

@@ -2,6 +2,7 @@
 import type { Socket } from 'node:net';
 import { Connection } from '../../tools/net/connection.js';
 import { connectToHolder } from '../../tools/running/named-lock.js';
+import { hasService } from '../../tools/up/redis-conf.js';
 import { until, within } from '../../tools/wait.js';
 import { SextetError } from '../error.js';
 import { HOST } from '../ports.js';
@@ -113,10 +114,10 @@ export async function adaptServer(dir: string, wanted: Settings, lease: Lease): 
 }
 
 /** Returns false if the server refuses, as it does if its options have disabled CONFIG. */
-async function setSyncAlways({ port, password }: Settings): Promise<boolean> {
+async function setSyncAlways({ port, password, lines }: Settings): Promise<boolean> {
   let connection: Connection | undefined;
   try {
-    const login = { password: password ?? null, tls: null };
+    const login = { password: password ?? null, tls: null, hasService: hasService(lines.join('\n')) };
     connection = await Connection.open({ host: HOST, port }, login, { silenceMs: TIMEOUT_MS });
     await connection.call('CONFIG', 'SET', 'appendfsync', 'always');
     return true;

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { basename, dirname, join } from 'node:path';
 import { ClusterDirectory } from '../../tools/up/cluster-directory.js';
 import { type ServerCommand, startNode } from '../../tools/up/launch.js';
-import { passwordIn } from '../../tools/up/redis-conf.js';
+import { hasService, passwordIn } from '../../tools/up/redis-conf.js';
 import { tlsOf } from '../../tools/tls/secure.js';
 import type { ServerOptions } from '../public.js';
 import { keepAlive, TestServer } from '../server.js';
@@ -59,7 +59,8 @@ export class ProcessServer extends TestServer<ProcessInstance> {
     const files = this.certificates?.files;
     const tls = files ? tlsOf({ cacert: files.ca, cert: files.cert, key: files.key, insecure: false }) : null;
     const node = startNode(new ClusterDirectory(dirname(dir)), { name: basename(dir), port: this.port }, this.program);
-    this.last = new ProcessInstance(node, { password: this.password ?? (passwordIn(conf) || null), tls });
+    const password = this.password ?? (passwordIn(conf) || null);
+    this.last = new ProcessInstance(node, { password, tls, hasService: hasService(conf) });
     return this.last;
   }
 

@@ -2,9 +2,9 @@
 import { IMAGE_NAMES, type Match, matchImage } from '../../base/images.js';
 import { type LoadableModuleName, moduleOfPath } from '../../base/modules.js';
 import { type ProfileName, PROFILES } from '../../base/profiles.js';
-import { isServiceName, SERVICE_NAMES, type ServiceName } from '../../base/services/names.js';
+import { engineVersionsOf, isServiceName, SERVICE_NAMES, type ServiceName } from '../../base/services/names.js';
 import type { Service } from '../../base/services/rule.js';
-import { findService, versionsOf } from '../../base/services/table.js';
+import { findService } from '../../base/services/table.js';
 
 const TAG_HINT = 'an image may have a tag, as in redis:7, redis:8 or redis:7.4-alpine';
 /** Completes the sentence "… must be". */
@@ -14,7 +14,7 @@ export const LIKE_NAMES = `one of ${[...IMAGE_NAMES, ...SERVICE_NAMES].join(', '
 export function expectedLike(given: string): string {
   const [name = ''] = given.split(':');
   if (!isServiceName(name)) return LIKE_NAMES;
-  return `${name} without a tag, or with one of the engine versions ${versionsOf(name).join(', ')}`;
+  return `${name} without a tag, or with one of the engine versions ${engineVersionsOf(name).join(', ')}`;
 }
 
 /** `[REGISTRY/][PATH/]NAME[:TAG][@DIGEST]`. A mirror puts any path before the image's own name. */

@@ -8,7 +8,7 @@ import type { NodeLine } from '../../client/cluster-nodes.js';
 import { fieldOf, hasKeyspaceSection, keyCountsOf, parseInfo } from '../../client/info.js';
 import { type Reply, ReplyError } from '../../resp/reply-reader.js';
 import type { ClusterDescription, ClusterDirectory, Member } from '../up/cluster-directory.js';
-import { Connection, type Credentials } from '../net/connection.js';
+import { Connection, type Credentials, needsMark } from '../net/connection.js';
 import { describeAccess } from '../doctor/access.js';
 import { type AccessFailure, connect, type Endpoint, REPLY_TIMEOUT_MS, SILENT } from '../net/access.js';
 import { discover, replicationPeersOf } from '../net/discovery.js';
@@ -99,7 +99,7 @@ export function stateOf({ nodes, problems }: Pick<Survey, 'nodes' | 'problems'>)
 
 /** Returns the endpoint for another connection to a node. */
 export function endpointOf({ connection }: Pick<ReachableNode, 'connection'>, key: Credentials): Endpoint {
-  return { address: connection.address, key, host: connection.host };
+  return { address: connection.address, key: { ...key, hasService: connection.isMarked }, host: connection.host };
 }
 
 /** Surveys a deployment, runs `work` and closes the connections. */
@@ -197,7 +197,9 @@ export async function reachServer(endpoint: Endpoint): Promise<OpenServer | Acce
     reply = await withClusterField(await opened.ask('INFO'), (...args) => opened.ask(...args));
   });
   if (!(connection instanceof Connection)) return connection === SILENT ? null : connection;
-  return serverOf(connection, reply);
+  if (!needsMark(endpoint.key, parseInfo(String(reply)))) return serverOf(connection, reply);
+  connection.close();
+  return reachServer({ ...endpoint, key: { ...endpoint.key, hasService: true } });
 }
 
 function serverOf(connection: Connection, info: Reply): OpenServer | AccessFailure | null {

@@ -17,7 +17,7 @@ import {
   whyLost,
 } from '../net/access.js';
 import { clusterPeersOf, discover, replicationPeersOf } from '../net/discovery.js';
-import { Connection, type Credentials } from '../net/connection.js';
+import { Connection, type Credentials, needsMark } from '../net/connection.js';
 import { NoReply } from '../net/errors.js';
 import { withClusterField } from '../net/server-info.js';
 import { parseView, type View } from '../topology.js';
@@ -42,7 +42,7 @@ export function inspectAll(from: readonly Endpoint[]): Promise<ServerReport[]> {
 async function inspect({ address, key }: Endpoint): Promise<ServerReport> {
   const opened = await open(address, key.tls);
   if (!(opened instanceof Connection)) return emptyReport(address, opened);
-  opened.markAsOwn();
+  opened.markAsOwn(key);
   try {
     return await examine(opened, key);
   } catch (error) {
@@ -76,6 +76,7 @@ async function examine(connection: Connection, key: Credentials): Promise<Server
   const info = await withClusterField(reply, ask);
   if (info instanceof ReplyError) return emptyReport(address, { kind: 'refused', text: info.text });
   const fields = parseInfo(textOf(info));
+  if (needsMark(key, fields)) return inspect({ address, key: { ...key, hasService: true } });
   const isClustered = field(fields, 'cluster_enabled') === '1';
   const view = isClustered ? viewOf(textOf(await ask('CLUSTER', 'NODES'))) : null;
   const libraries = isClustered ? await ask('FUNCTION', 'LIST', 'WITHCODE') : null;

@@ -48,7 +48,7 @@ export async function connect(
 ): Promise<Connection | AccessFailure> {
   let refusal: string | null = null;
   const opened = await open(address, key.tls, host, async (connection) => {
-    if (!key.isUserClient) connection.markAsOwn();
+    connection.markAsOwn(key);
     const reply = await logIn((...words) => connection.ask(...words), key);
     connection.needsNoLogin = reply?.includes('without any password') ?? false;
     if (reply === null || connection.needsNoLogin) await prepare?.(connection);

@@ -24,8 +24,6 @@ export interface Transport extends Pick<ByteLink, 'pauseReading' | 'resumeReadin
   write(bytes: Uint8Array, onWritten?: () => void): void;
   /** Lets the process exit while the connection is open. */
   unref(): void;
-  /** True if the established connection ends on this machine. Absent where no socket is involved. */
-  isLocal?(): boolean;
 }
 
 export interface TransportEvents {
@@ -61,9 +59,6 @@ export const REAL_HOST: ClientHost = {
       resumeReading: () => void socket.resume(),
       close: () => void socket.destroy(),
       unref: () => void socket.unref(),
-      // A Unix socket has neither address.
-      isLocal: () =>
-        socket.remoteAddress === socket.localAddress || /^(::ffff:)?127\./.test(socket.remoteAddress ?? ''),
     };
   },
 };

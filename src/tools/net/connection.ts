@@ -8,7 +8,7 @@
  *   detach     ends the decoding; the caller then pulls bytes with `read`, for a replication stream or RESP3
  */
 import type { Timer } from '../../base/host.js';
-import { OWN_CONNECTION_MARK } from '../../base/services/own-connection.js';
+import { OWN_CONNECTION_MARK, SERVICE_FIELD } from '../../base/services/own-connection.js';
 import type { Address } from '../../client/address.js';
 import { type Fields, parseInfo } from '../../client/info.js';
 import { encodeRequest } from '../../resp/encode-request.js';
@@ -24,7 +24,9 @@ export interface Login {
   readonly user?: string | null;
   readonly password: string | null;
   readonly tls: Tls | null;
-  /** True if the tool stands in for a user's client, such as redis-cli. See `markAsOwn`. */
+  /** True if the server is known to be a sextet node that imitates a managed service. See `markAsOwn`. */
+  readonly hasService?: boolean;
+  /** True if the tool stands in for a user's client, such as redis-cli, so that such a node's rules must bind it. */
   readonly isUserClient?: boolean;
 }
 
@@ -74,6 +76,8 @@ export class Connection<Where extends ServerAddress = Address> {
   hasReplied = false;
   /** True if the server has no password, and has therefore refused the login. */
   needsNoLogin = false;
+  /** See `markAsOwn`. */
+  isMarked = false;
   /** Receives messages that are not replies to a command, such as MONITOR output. */
   onMessage: ((message: Reply) => void) | null = null;
   /** Receives the raw bytes before they are parsed. */
@@ -149,19 +153,16 @@ export class Connection<Where extends ServerAddress = Address> {
     return Connection.reach(address, login?.tls ?? null, {
       ...options,
       async prepare(connection) {
-        if (!login?.isUserClient) connection.markAsOwn();
+        connection.markAsOwn(login);
         if (auth !== null) await connection.call('AUTH', ...auth);
         await options.prepare?.(connection);
       },
     });
   }
 
-  /**
-   * Exempts the connection from the rules of a managed service that a sextet node imitates. It must precede the first
-   * request. A server on another machine is most likely a real one, perhaps behind a strict proxy, and gets no mark.
-   */
-  markAsOwn(): void {
-    this.isMarkPending = this.transport.isLocal?.() === true;
+  /** Exempts the connection from a service's rules, if the login asks for that. It must precede the first request. */
+  markAsOwn(login: Login | null): void {
+    this.isMarkPending = this.isMarked = login?.hasService === true;
   }
 
   /** Sets or changes the option `silenceMs`. */
@@ -343,6 +344,11 @@ export class Connection<Where extends ServerAddress = Address> {
     this.wakeReader?.();
     this.onLost(error);
   }
+}
+
+/** True if a tool must connect again with `hasService`, because INFO shows that a service's rules bind it. */
+export function needsMark({ hasService, isUserClient }: Login, info: Fields): boolean {
+  return !hasService && !isUserClient && info.has(SERVICE_FIELD);
 }
 
 /** Returns the arguments of AUTH, or null if there is no need to log in. */

@@ -11,7 +11,7 @@ import { SLOT_COUNT } from '../../slots/slot-set.js';
 import { UserError } from '../user-error.js';
 import { type Batch, encodeCommand } from './batch.js';
 import { type ClientHost, REAL_HOST, sleep } from './client-host.js';
-import { Connection, type Credentials } from './connection.js';
+import { Connection, type Credentials, needsMark } from './connection.js';
 import { errorOf, Interrupted, isTransient } from './errors.js';
 import { arrayOf, releaseAll, type SpooledReply } from './reply-decoder.js';
 import { type ServerFormat, serverFormatOf } from './server-format.js';
@@ -91,8 +91,10 @@ export class Deployment {
     for (const address of [...location.addresses, ...knownNodes]) {
       const deployment = new Deployment(location);
       try {
-        await deployment.discover(address);
-        return deployment;
+        if (await deployment.discover(address)) return deployment;
+        deployment.close();
+        const credentials = { ...location.credentials, hasService: true };
+        return await Deployment.open({ ...location, credentials }, knownNodes);
       } catch (error) {
         deployment.close();
         if (!(error instanceof Interrupted)) throw error;
@@ -102,10 +104,12 @@ export class Deployment {
     throw firstError;
   }
 
-  private async discover(address: Address): Promise<void> {
+  /** Returns false if the connections need the mark of `Connection.markAsOwn`. */
+  private async discover(address: Address): Promise<boolean> {
     this.seed = address;
     const seed = this.location.sentinel === null ? address : await this.askSentinel();
     const info = await (await this.link(seed)).info('default');
+    if (needsMark(this.location.credentials, info)) return false;
     if ((info.get('redis_mode') ?? info.get('server_mode')) === 'sentinel')
       throw new UserError(`${formatAddress(seed)} is a sentinel. Use redis+sentinel://${formatAddress(seed)}/GROUP.`);
     // A node that is taken for a single server would hide the keys of all other shards.
@@ -115,6 +119,7 @@ export class Deployment {
     await this.refresh();
     const infos = await this.onPrimaries((link) => link.info('server'));
     this.format = infos.map(serverFormatOf).reduce((a, b) => (a.rdbVersion <= b.rdbVersion ? a : b));
+    return true;
   }
 
   private async askSentinel(): Promise<Address> {

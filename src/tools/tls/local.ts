@@ -11,7 +11,7 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { join } from 'node:path';
 import { isMissing, removeDurably, writeFiles } from '../durable-files.js';
-import { defaultOf, isSecure, type Setting, valueIn } from '../up/redis-conf.js';
+import { hasService, defaultOf, isSecure, type Setting, valueIn } from '../up/redis-conf.js';
 import { withFile } from '../user-error.js';
 import { certify, makeAuthority } from './certificates.js';
 import { HOST_NAME, NAMED_NODES } from './host-name.js';
@@ -42,9 +42,11 @@ function authorityIn(clusterDir: string): string {
 
 /** True if a node with this redis.conf has a certificate without IP addresses. See host-name.ts. */
 export function isNamed(config: string): boolean {
-  const hasService = (valueIn(config, 'managed-service') ?? 'none') !== 'none';
   return (
-    hasService && isSecure(config) && usesGeneratedCertificates(config) && !valueIn(config, 'cluster-announce-rules')
+    hasService(config) &&
+    isSecure(config) &&
+    usesGeneratedCertificates(config) &&
+    !valueIn(config, 'cluster-announce-rules')
   );
 }
 

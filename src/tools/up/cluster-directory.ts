@@ -26,6 +26,7 @@ import { LOG_SUFFIXES } from '../../node/cluster/state-record.js';
 import { asFileError } from '../../server/file-error.js';
 import type { Login } from '../net/connection.js';
 import {
+  hasService,
   configText,
   defaultOf,
   isSecure,
@@ -359,7 +360,7 @@ export class ClusterDirectory {
    */
   loginOf(description: ClusterDescription): Login {
     const { password, tlsFiles } = this.accessOf(description);
-    return { password, tls: tlsFiles && tlsOf(tlsFiles) };
+    return { password, tls: tlsFiles && tlsOf(tlsFiles), hasService: hasService(this.firstConfig) };
   }
 
   /** The redis.conf of the first node that has one, or ''. */

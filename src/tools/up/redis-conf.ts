@@ -76,6 +76,10 @@ export const NO_MODULES: Setting = ['loadmodule', UNSET];
 export const NO_RELEASE: Setting = ['warn-newer-than', UNSET];
 export const NO_SERVICE: Setting = ['managed-service', UNSET];
 
+export function hasService(config: string): boolean {
+  return (valueIn(config, 'managed-service') ?? 'none') !== 'none';
+}
+
 /** Returns the setting that gives a directive the value it has in a new directory. */
 export function defaultOf(name: string): Setting {
   return LOCAL_CLUSTER.find(([other]) => other === name) ?? [name, UNSET];
