@@ -8,6 +8,8 @@ import type { LogEntry } from '../../src/embed/public.js';
 import { startCluster, startServer } from '../../src/embed/start.js';
 import { contactAddress } from '../../src/tools/admin/survey.js';
 import { withDeployment } from '../../src/tools/net/deployment.js';
+import { runLine, runWithRedirects } from '../../src/tools/watch/commands.js';
+import { Surveyor } from '../../src/tools/watch/surveyor.js';
 
 const SERVERLESS = 'elasticache-serverless:9.1';
 
@@ -112,6 +114,19 @@ test.each([false, true])(
       expect(Array.isArray(await each.ask('KEYS', '*').finally(() => each.close()))).toBe(!isUserClient);
   },
 );
+
+test("the live view is exempt, and its console is a user's client", async () => {
+  const { hints, options } = imitating(SERVERLESS);
+  const { host, port } = closing(await startCluster(options)).nodes[0]!;
+  const seeds = [{ address: { host, port }, key: { user: null, password: null, tls: null } }];
+  const surveyor = await Surveyor.begin(seeds, async () => seeds);
+  onTestFinished(() => surveyor.close());
+  await surveyor.observe();
+  const { endpoint } = [...surveyor.members.values()][0]!;
+  expect([endpoint.key.hasService, hints]).toEqual([true, []]);
+  expect(await runLine(endpoint, 'KEYS *')).toContain('unknown command');
+  expect(String(await runWithRedirects(endpoint, 'KEYS *'))).toContain('unknown command');
+});
 
 test('the cluster check lists every broken rule, and no command fails', async () => {
   const { hints, options } = imitating(SERVERLESS);

@@ -49,9 +49,14 @@ function argsOf(line: string): Buffer[] {
   return args;
 }
 
+/** What the user types is bound by the rules of a managed service. */
+function asUser(endpoint: Endpoint): Endpoint {
+  return { ...endpoint, key: { ...endpoint.key, hasService: false } };
+}
+
 /** Runs a command line on a node and returns the reply formatted as in redis-cli. */
 export function runLine(endpoint: Endpoint, line: string): Promise<string> {
-  return withConnection(endpoint, async (connection) => (await send(connection, argsOf(line), false)).shown);
+  return withConnection(asUser(endpoint), async (connection) => (await send(connection, argsOf(line), false)).shown);
 }
 
 /**
@@ -60,7 +65,7 @@ export function runLine(endpoint: Endpoint, line: string): Promise<string> {
  */
 export async function runWithRedirects(endpoint: Endpoint, line: string): Promise<string[]> {
   const replies: string[] = [];
-  let [next, isAsking] = [endpoint, false];
+  let [next, isAsking] = [asUser(endpoint), false];
   for (let hops = 0; hops < MAX_REDIRECTS; hops++) {
     const { reply, shown } = await withConnection(next, (connection) => send(connection, argsOf(line), isAsking));
     const to = reply instanceof ReplyError ? redirection(reply, next.address) : null;

@@ -8,7 +8,7 @@ import { isShardWaiting } from '../../client/durability.js';
 import { count, type Fields, hasKeyspaceSection, parseInfo } from '../../client/info.js';
 import { encodeRequest } from '../../resp/encode-request.js';
 import { type Reply, ReplyError } from '../../resp/reply-reader.js';
-import { type Contact, contactNode, contactPeer } from '../admin/survey.js';
+import { type Contact, contactNode, contactPeer, endpointOf } from '../admin/survey.js';
 import { FAILURE_SETTINGS } from '../doctor/diagnose.js';
 import { isFailing } from '../doctor/finding.js';
 import { clockOf, emptyReport, settingsOf, shardExplanationIn, viewOf } from '../doctor/inspect.js';
@@ -113,7 +113,7 @@ export class Member {
     this.refused.clear();
     contact.connection?.limitSilence(REPLY_TIMEOUT_MS);
     if (contact.connection)
-      this.endpoint = { ...(contact === known ? login : listing!.by), address: contact.connection.address };
+      this.endpoint = endpointOf({ connection: contact.connection }, (contact === known ? login : listing!.by).key);
     if (this.isClosed) contact.connection?.close();
     return contact;
   }
