@@ -7,5 +7,5 @@
  */
 export const OWN_CONNECTION_MARK = '\r\n\n\r\n\r\n\n\n\r\n';
 
-/** The field in INFO that tells a tool without the mark to connect again with it. */
+/** The field in INFO that names the service. A tool that sees it without having sent the mark connects again. */
 export const SERVICE_FIELD = 'sextet_managed_service';

@@ -1,8 +1,8 @@
 /** Connects the operations of tools/admin/changes.ts with the terminal: the plan, a progress bar and Ctrl-C. */
+import { SERVICE_FIELD } from '../../base/services/own-connection.js';
 import { fieldOf } from '../../client/info.js';
 import { findLike } from '../../embed/like.js';
 import type { Operator } from '../../tools/admin/operator.js';
-import { configOf } from '../../tools/admin/operations.js';
 import { isReachable, type Survey, type Target, withSurvey } from '../../tools/admin/survey.js';
 import { formatRanges, rangesOf } from '../../tools/plan.js';
 import { counted, UserError } from '../../tools/user-error.js';
@@ -12,9 +12,9 @@ import type { Terminal } from '../terminal.js';
 
 export const EVICTION_OPTION = flagOption('--allow-eviction', 'let a primary evict keys to make room for others');
 
-async function refuseFixedLayout({ nodes }: Survey): Promise<void> {
-  const node = nodes.filter(isReachable).find(({ info }) => fieldOf(info, 'sextet_version'));
-  const service = node && findLike((await configOf(node, 'managed-service')) ?? '')?.service;
+function refuseFixedLayout({ nodes }: Survey): void {
+  const node = nodes.filter(isReachable).find(({ info }) => fieldOf(info, SERVICE_FIELD));
+  const service = node && findLike(fieldOf(node.info, SERVICE_FIELD))?.service;
   if (service?.isSingleShard)
     throw new UserError(
       `The nodes and slots of ${service.title} never change for its clients. Use --like elasticache to change them.`,
@@ -35,7 +35,11 @@ export function withOperator<T>(
   let stopSignal: AbortSignal | undefined;
   return terminal.withProgress((progress) =>
     work({
-      withSurvey: (use) => withSurvey(current(), (survey) => refuseFixedLayout(survey).then(() => use(survey))),
+      withSurvey: (use) =>
+        withSurvey(current(), (survey) => {
+          refuseFixedLayout(survey);
+          return use(survey);
+        }),
       // Each round repeats its checks, and their notes.
       progress: {
         step: (text) => progress.step(text),

@@ -3,6 +3,7 @@
  *
  * The compiler and event loop fields describe sextet and Node.js, so they have different values than in Redis.
  */
+import { SERVICE_FIELD } from '../../base/services/own-connection.js';
 import { SEXTET_VERSION } from '../../base/version.js';
 import type { Node } from '../node.js';
 import type { Field } from './info.js';
@@ -19,6 +20,7 @@ export function serverFields(node: Node): readonly Field[] {
     ['redis_version', node.profile.redisVersion],
     ['server_name', 'sextet'],
     ['sextet_version', SEXTET_VERSION],
+    ...(config.managedService === 'none' ? [] : [[SERVICE_FIELD, config.managedService] satisfies Field]),
     ['redis_git_sha1', '00000000'],
     ['redis_git_dirty', 0],
     ['redis_build_id', 0],

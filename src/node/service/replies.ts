@@ -1,5 +1,4 @@
 /** The commands that a managed service answers in its own way. Their handlers run only for the user's clients. */
-import { SERVICE_FIELD } from '../../base/services/own-connection.js';
 import type { Restriction, Service } from '../../base/services/rule.js';
 import type { Handler } from '../../commands/handler.js';
 import type { Command } from '../../commands/table.js';
@@ -68,8 +67,7 @@ function infoHandler(node: Node, service: Service): Handler {
   const pattern = new RegExp(`^(${[...fields.keys()].join('|')}):.*`, 'gm');
   return (request, reply) => {
     const sections = Array.from({ length: request.argc - 1 }, (_, i) => request.text(i + 1).toLowerCase());
-    const info = node.server.info(sections).replace(pattern, (_, name) => `${name}:${fields.get(name)}`);
-    reply.verbatim(info.replace(/^sextet_version:.*/m, `$&\r\n${SERVICE_FIELD}:${service.directive}`));
+    reply.verbatim(node.server.info(sections).replace(pattern, (_, name) => `${name}:${fields.get(name)}`));
   };
 }
 

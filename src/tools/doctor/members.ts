@@ -3,6 +3,7 @@
  * node reports about itself in CLUSTER NODES is compared with what the other nodes report about it.
  */
 import { SERVICE_VALUES } from '../../base/services/names.js';
+import { SERVICE_FIELD } from '../../base/services/own-connection.js';
 import { serviceOf } from '../../base/services/table.js';
 import { isShardWaiting } from '../../client/durability.js';
 import { counted } from '../user-error.js';
@@ -153,7 +154,7 @@ export const notInCluster: Rule = (report) => {
 
 /** A service with a single shard cannot have more primaries. */
 function hasFixedShape({ open }: ClusterReport): boolean {
-  const services = open.map(({ settings }) => field(settings, 'managed-service'));
+  const services = open.map(({ info }) => field(info, SERVICE_FIELD));
   return services.some((service) => SERVICE_VALUES.includes(service) && serviceOf(service).isSingleShard);
 }
 
