@@ -2,9 +2,18 @@
  * A lesson on PFAIL and FAIL. The cluster has no replicas, so no failover happens and the student can see the FAIL flag
  * being cleared.
  */
-import type { Lesson } from './lesson.js';
+import type { Attempt, Lesson } from './lesson.js';
 import { correct, incorrect, standingKills } from './checks.js';
 import { allServe, FIXED_DURATION, join, kill, nodeOf, split, THREE_PRIMARIES, type, until } from './helpers.js';
+
+/** When the question is asked, the reports about 7002 from the last scenes have not been withdrawn yet. */
+function explainFail(failed: string, dead: readonly string[], { history }: Attempt): string {
+  const other = dead.find((name) => name !== failed);
+  const hasReported = history.turns.some(({ who, text }) => who === other && text.startsWith(`marks ${failed} `));
+  if (failed !== '7002' || other === undefined || hasReported)
+    return `Two primaries had time to agree, so ${failed} is FAIL.`;
+  return `${other} died before it withdrew its earlier report about 7002, so 7002 is FAIL. Keep 7002 alive.`;
+}
 
 export const SUSPICION: Lesson = {
   name: 'suspicion',
@@ -86,7 +95,7 @@ export const SUSPICION: Lesson = {
       const [survivor] = survivors;
       if (survivor === undefined) return incorrect('No primary is left to mark the others.');
       const failed = dead.find((name) => survivor.failed.includes(name));
-      if (failed !== undefined) return incorrect(`Two primaries had time to agree, so ${failed} is FAIL.`);
+      if (failed !== undefined) return incorrect(explainFail(failed, dead, attempt));
       if (survivors.length > 1 || dead.length < 2 || dead.some((name) => !survivor.suspects.includes(name)))
         return null;
       return correct(`${survivor.name} suspects both nodes, but one primary of three is not a quorum.`);

@@ -325,6 +325,10 @@ describe('lessons', () => {
     expect(driver.answer(action)).toMatchObject({ kind: 'unfinished', text });
   });
 
+  it('a FAIL that rests on a report from an earlier scene is not blamed on a slow student', () => {
+    expect(new LessonDriver('suspicion').answer(kill('7001'), kill('7002'))?.text).toContain('its earlier report');
+  });
+
   it('an answer can continue after the verdict on each of its steps', () => {
     const driver = new LessonDriver('empty');
     const kinds = driver.lesson.question.solution(driver.picture).map((action) => driver.answer(action)?.kind);
