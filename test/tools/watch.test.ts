@@ -13,6 +13,9 @@ interface FakeNode {
   id: string;
   port: number;
   isUp: boolean;
+  state: 'ok' | 'fail';
+  /** The reason in CLUSTER EXPLAIN. Null for a server without that command. */
+  words: string | null;
   slots: string;
   primary: FakeNode | null;
   knows: FakeNode[];
@@ -29,8 +32,10 @@ function replyOf(node: FakeNode, command: string): string {
   };
   const counters = Object.entries(node.counters).map(([name, value]) => `cluster_stats_messages_${name}:${value}`);
   if (command.includes('MYID')) return bulk(node.id);
+  if (command.includes('EXPLAIN') && node.words !== null) return `*2\r\n${bulk('words')}${bulk(node.words)}`;
   if (command.includes('NODES')) return bulk(node.knows.map(lineOf).join('\n'));
-  if (/CLUSTER.*INFO/s.test(command)) return bulk(['cluster_state:ok', ...counters].join('\r\n'));
+  if (/CLUSTER.*INFO/s.test(command))
+    return bulk([`cluster_state:${node.state}`, 'cluster_slots_assigned:16384', ...counters].join('\r\n'));
   return command.includes('INFO') ? bulk('cluster_enabled:1\r\n# Keyspace\r\n') : '-ERR unknown command\r\n';
 }
 
@@ -42,6 +47,8 @@ async function watchThree() {
       id: letter.repeat(40),
       port: 0,
       isUp: true,
+      state: 'ok',
+      words: null,
       slots,
       primary: null,
       knows: nodes,
@@ -72,7 +79,8 @@ async function watchThree() {
     const now = { ...seen, atMs, isContinuous, nodes: seen.nodes.map((node) => ({ ...node, atMs })) };
     slots.update(now);
     const events = teller.tell(now, slots).map(({ who, text }) => named(`${who ?? ''} ${text}`.trim()));
-    return { events, headline: named(reporter.report(now, slots).headline.text), ids: now.nodes.map(({ id }) => id) };
+    const { text, detail } = reporter.report(now, slots).headline;
+    return { events, headline: named(text), detail: named(detail), ids: now.nodes.map(({ id }) => id) };
   };
   await step();
   return { a, b, c, step };
@@ -133,6 +141,15 @@ describe.each([
   });
 });
 
+test.each([
+  ['it is so', 'B says: it is so.'],
+  [null, 'From the CLUSTER NODES of B: this node cannot reach a majority of the primaries.'],
+])('a reason for CLUSTERDOWN is quoted only if the node has given it: %s', async (words, detail) => {
+  const { a, b, step } = await watchThree();
+  Object.assign(b, { state: 'fail', words, failed: [a] });
+  expect((await step()).detail).toBe(detail);
+});
+
 describe('members', () => {
   test('a seed that the others have forgotten leaves, although it still lists them', async () => {
     const { a, b, c, step } = await watchThree();
@@ -151,7 +168,14 @@ describe('members', () => {
   test('a new cluster at the address of a seed replaces the old one', async () => {
     const { a, b, c, step } = await watchThree();
     for (const [i, node] of [a, b, c].entries()) node.id = String(i).repeat(40);
-    await expect.poll(async () => (await step()).ids).toEqual([a.id, b.id, c.id]);
+    const told: string[] = [];
+    const idsAfterStep = async () => {
+      const { ids, events } = await step();
+      told.push(...events);
+      return ids;
+    };
+    await expect.poll(idsAfterStep).toEqual([a.id, b.id, c.id]);
+    expect(told.filter((text) => !text.includes('unreachable'))).toEqual(['A new cluster has replaced the old one']);
   });
 });
 

@@ -17,7 +17,7 @@ import type { Observation, ObservedNode } from './surveyor.js';
 /** Over a longer time, the counters of a node may be those of several unrelated events. */
 const MAX_GAP_MS = 5_000;
 
-type Event = readonly [who: string, text: string];
+type Event = readonly [who: string | null, text: string];
 
 /** A node as it was last read, and as it is. */
 interface Change {
@@ -44,13 +44,15 @@ export class EventTeller {
     );
     const marks = events.map(([who, text]): Mark => ({ atMs: now.atMs, kind: 'turn', who, text }));
     if (now.isContinuous) return [...moveMarks(slots, now), ...marks];
-    const text = `While the lab was not watching: ${events.map((event) => event.join(' ')).join('; ')}`;
+    const text = `While the lab was not watching: ${events.map((event) => event.join(' ').trim()).join('; ')}`;
     return events.length === 0 ? [] : [{ atMs: now.atMs, kind: 'turn', who: null, text }];
   }
 
   /** The events of one observation are in the order in which one causes the next. */
   private eventsSince(before: Observation, now: Observation): Event[] {
     const earlier = new Map(before.nodes.map((node) => [node.id, node]));
+    // No node has left or joined here: the cluster was deleted and created again.
+    if (!now.nodes.some(({ id }) => earlier.has(id))) return [[null, 'A new cluster has replaced the old one']];
     const changes = now.nodes.flatMap((is): Change[] => {
       const was = this.lastRead.get(is.id);
       if (was === undefined || is.line === null) return [];

@@ -5,7 +5,7 @@ import { diagnose, FAILURE_RULES } from '../doctor/diagnose.js';
 import { type Finding, some } from '../doctor/finding.js';
 import { SLOT_COUNT } from '../plan.js';
 import { counted } from '../user-error.js';
-import { electionIn } from './explained.js';
+import { electionIn, reasonIn } from './explained.js';
 import type { Move, SlotTracker } from './slot-tracker.js';
 import { isDown, whyDown } from './snapshot.js';
 import type { Observation, ObservedNode } from './surveyor.js';
@@ -57,9 +57,11 @@ function describeClusterDown({ nodes, nameOf }: Observation): LiveHeadline | nul
   if (first === undefined) return null;
   const candidates = nodes.filter(({ explained }) => electionIn(explained) !== null);
   const unreachable = nodes.filter(({ line }) => line === null);
+  // Redis gives no reason, so the lab must not quote the one that it has derived.
+  const source = reasonIn(first.explained, nameOf) ? `${first.name} says` : `From the CLUSTER NODES of ${first.name}`;
   const detail = [
     ...(unreachable.length > 0 ? [`${subject(unreachable, 'is', 'are')} unreachable.`] : []),
-    `${first.name} says: ${whyDown(first, nameOf)}.`,
+    `${source}: ${whyDown(first, nameOf)}.`,
     ...(candidates.length > 0 ? [`${subject(candidates, 'is', 'are')} requesting votes.`] : []),
   ].join(' ');
   // A replica redirects its clients to a primary.
