@@ -1,6 +1,6 @@
 /**
- * Reads RESP2 replies with redis-parser and encodes requests, for clients that manage their own transport: tools,
- * simulator and tests. Servers use RespConnection, which needs RESP3 and a size limit; redis-parser has neither.
+ * Reads RESP2 replies with redis-parser, for the in-process client of the test API and the simulator's clients.
+ * Servers use reply-parser.ts, which has RESP3 and a size limit. The tools use tools/net/reply-decoder.ts.
  *
  * Returned buffers are views of the input, so the caller must not modify the input afterwards.
  */

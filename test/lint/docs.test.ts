@@ -14,6 +14,8 @@ const read = (path: string | URL): string => readFileSync(new URL(path, ROOT), '
 const PAGES = ['', 'docs/', 'bench/']
   .flatMap((dir) => readdirSync(new URL(dir || '.', ROOT)).map((name) => dir + name))
   .filter((path) => path.endsWith('.md'));
+/** These are beside the code, and are not part of the manual. */
+const INTRODUCTIONS = ['resp', 'slots', 'gossip', 'replication'].map((dir) => `src/${dir}/README.md`);
 
 const captures = (text: string, pattern: RegExp): string[] => [...text.matchAll(pattern)].map(([, match]) => match!);
 
@@ -39,7 +41,7 @@ function anchors(text: string): string[] {
   });
 }
 
-describe.each(PAGES)('%s', (path) => {
+describe.each([...PAGES, ...INTRODUCTIONS])('%s', (path) => {
   const text = read(path);
 
   test('mentions only paths that exist', () => {
@@ -68,6 +70,13 @@ describe.each(PAGES)('%s', (path) => {
 test('a link whose text is a file name leads to that file', () => {
   const links = PAGES.flatMap((path) => [...read(path).matchAll(/\[([\w-]+\.md)\]\(([^)#]+)/g)]);
   expect(links.filter(([, name, target]) => !target.endsWith(name)).map(([link]) => link)).toEqual([]);
+});
+
+test.each(INTRODUCTIONS)('%s links to each source file that it names', (path) => {
+  const text = read(path);
+  const linked = captures(text, /\]\(([^)]+\.ts)\)/g).map((link) => `/${link}`);
+  const named = captures(text, /(?<![\w./-])(\w[\w/-]*\.ts)\b/g);
+  expect(named.filter((name) => !linked.some((link) => link.endsWith(`/${name}`)))).toEqual([]);
 });
 
 test('docs/README.md lists every other page once', () => {
