@@ -11,9 +11,9 @@
  *
  * A hook checks the clock every 100,000 loop iterations. Lua cannot yield inside a callback from C (gsub, sort, a
  * metamethod). In that case the script is suspended when the C function returns, and it gets an error if that takes
- * more than `hardLimitMs` of CPU time. After the first such error, any callback that overruns its time slice fails
+ * more than `limit.ms` of CPU time. After the first such error, any callback that overruns its time slice fails
  * immediately, so a script cannot keep running by catching the error with pcall. A C loop without callbacks is also
- * aborted (lua-loops.ts), which destroys the Lua instance.
+ * aborted (lua-loops.ts), which destroys the Lua instance. Neither happens unless `limit.mayAbort` agrees.
  */
 import { ERRORS } from '../base/errors.js';
 import { type Rand48, random } from './rand48.js';
@@ -49,6 +49,13 @@ export interface LineTracer {
   stopsAtLine(thread: number, record: number): boolean;
   /** Called if a C function keeps the script from being suspended. An inner thread may have yielded already. */
   cannotStop(hasYielded: boolean): void;
+}
+
+/** The limit for one call into a C function. */
+export interface CallLimit {
+  readonly ms: number;
+  /** Called repeatedly once the time is up. If it returns false, the call goes on. */
+  mayAbort(): boolean;
 }
 
 const FINISHED: SliceResult = { kind: 'finished' };
@@ -119,7 +126,7 @@ export class Interpreter {
     private readonly now: () => number,
     /** Returns the CPU time that the process has used. */
     readonly cpuMs: () => number,
-    private readonly hardLimitMs: number,
+    private readonly limit: CallLimit,
     /** The value of `lua-enable-deprecated-api`. */
     hasDeprecatedApi: boolean,
     /** Pushes a table that maps global names, such as `redis` and `cjson`, to their libraries. */
@@ -416,14 +423,17 @@ export class Interpreter {
   }
 
   /**
-   * An abort can leave a script's writes half done, so time in which the process was suspended or waited for a CPU must
-   * not cause one. The CPU time includes other threads and costs a system call, so the clock has to agree first.
+   * Time in which the process was suspended or waited for a CPU must not fail a script. The CPU time includes other
+   * threads and costs a system call, so the clock has to agree first.
    */
   private isStuck(now: number): boolean {
     if (now < this.deadline) return false;
-    if (this.wasStuck) return true;
+    return (this.wasStuck || this.isOverLimit(now)) && (this.isAside || this.limit.mayAbort());
+  }
+
+  private isOverLimit(now: number): boolean {
     if (this.overrunCpuMs < 0) this.overrunCpuMs = this.cpuMs();
-    const limitMs = this.isAside ? ASIDE_MS : this.hardLimitMs;
+    const limitMs = this.isAside ? ASIDE_MS : this.limit.ms;
     return now - this.deadline >= limitMs && this.cpuMs() - this.overrunCpuMs >= limitMs;
   }
 

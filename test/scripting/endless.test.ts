@@ -1,6 +1,6 @@
 /**
  * Endless scripts. Most can be suspended, so other clients get BUSY and can kill them. A script inside a single C call
- * cannot be suspended and is aborted after ten seconds of CPU time.
+ * cannot be suspended and is aborted after ten seconds of CPU time, unless it has written.
  */
 import { describe, expect, test, vi } from 'vitest';
 import { TestNode, type TestConnection } from '../support/test-node.js';
@@ -114,6 +114,39 @@ test.each([
   server.host.cpuShare = 0.0001;
   const script = `redis.call('incr', 'n'); ${work} return redis.call('incr', 'n')`;
   expect(client.run('EVAL', script, '0') || nextReply(server, client)).toBe(':2\r\n');
+});
+
+// biome-ignore format: a table
+describe.each([
+  ['a callback of sort', 'table.sort({3, 1, 2}, function(a, b) for i = 1, 1e6 do end return a < b end)'],
+  ['a metamethod',       'local x = setmetatable({}, {__index = function() for i = 1, 3e6 do end end}).x'],
+  ['a pattern',          "('a'):rep(3000):find('a*b')"],
+])('a script that exceeds the time limit in %s', (_, work) => {
+  const script = `redis.call('incr', 'n'); ${work} return redis.call('incr', 'n')`;
+
+  test('finishes if it has written, and the log says once why the server is silent', () => {
+    const { server, client } = started(5_000_000);
+    const logged = vi.spyOn(server.node, 'log');
+    expect(client.run('EVAL', script, '0') || nextReply(server, client)).toBe(':2\r\n');
+    expect(logged.mock.calls.filter(([, text]) => text.includes('SIGKILL'))).toHaveLength(1);
+    expect(client.run('EVAL', work, '0') || nextReply(server, client)).toContain('script stopped');
+  });
+
+  test('finishes in a transaction that has written', () => {
+    const { server, client } = started(5_000_000);
+    for (const command of [['MULTI'], ['INCR', 'n'], ['EVAL', `${work} return redis.call('incr', 'n')`, '0']])
+      client.run(...command);
+    let reply = client.run('EXEC');
+    while (reply.split('\r\n').length < 4) reply += nextReply(server, client);
+    expect(reply).toBe('*2\r\n:1\r\n:2\r\n');
+  });
+
+  test('finishes as a function that has written', () => {
+    const { server, client } = started(0);
+    client.run('FUNCTION', 'LOAD', `#!lua name=lib\nredis.register_function('f', function() ${script} end)`);
+    server.host.clockReadMicros = 5_000_000;
+    expect(client.run('FCALL', 'f', '0') || nextReply(server, client)).toBe(':2\r\n');
+  });
 });
 
 describe('a script that hangs inside a single C function call', () => {

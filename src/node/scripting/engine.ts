@@ -13,7 +13,7 @@ import type { Node } from '../node.js';
 const LUA_BYTES = 1024 * 1024 * 1024;
 /**
  * The CPU time limit for one call from Lua into a C function, which cannot be suspended. It is below the default
- * cluster node timeout.
+ * cluster node timeout. A script that has written has no limit.
  */
 const HARD_LIMIT_MS = 10_000;
 /**
@@ -64,7 +64,7 @@ function assemble(node: Node, api: ScriptApi, kind: 'scripts' | 'functions'): En
     node.scripting.random,
     now,
     () => cpuSeconds(node) * 1000,
-    HARD_LIMIT_MS,
+    { ms: HARD_LIMIT_MS, mayAbort: () => node.scripting.mayAbortInC() },
     luaEnableDeprecatedApi,
     (state) => {
       pushLibraries(lua, state, node.profile);

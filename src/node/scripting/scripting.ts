@@ -57,6 +57,9 @@ const UNKILLABLE =
 /** Redis uses this message for FUNCTION KILL too. */
 const KILLED = 'ERR Script killed by user with SCRIPT KILL...';
 const TOO_LATE = 'ERR the script was aborted before its first write because the role or the slots of this node changed';
+const STUCK =
+  'A script is spending a long time in one call of a C function, such as table.sort. An abort would leave writes ' +
+  'half done, so the server is blocked until the call returns. If it never does, end the process with SIGKILL.';
 
 interface Running {
   /** The request and its options. The request is copied when the script is first suspended. */
@@ -67,6 +70,7 @@ interface Running {
   wasSuspended: boolean;
   isBusy: boolean;
   isKilled: boolean;
+  wasReportedStuck: boolean;
 }
 
 interface ScriptEngine extends Engine {
@@ -236,7 +240,16 @@ export class Scripting implements ScriptingApi {
       this.reclaim(engine);
       return reply.error(`ERR ${failure}`);
     }
-    this.running = { call, client, context, engine, wasSuspended: false, isBusy: false, isKilled: false };
+    this.running = {
+      call,
+      client,
+      context,
+      engine,
+      wasSuspended: false,
+      isBusy: false,
+      isKilled: false,
+      wasReportedStuck: false,
+    };
     this.calls.client.database = client.database;
     this.calls.client.fromPrimary = client.fromPrimary;
     this.calls.client.user = client.user;
@@ -355,6 +368,15 @@ export class Scripting implements ScriptingApi {
       (this.node.table.flags[command]! & (FLAG.WRITE | FLAG.MAY_REPLICATE)) !== 0;
     const writers = client.runningTransaction?.queued.filter(mayWrite).length ?? 0;
     return writers <= Number(mayWrite(call.request));
+  }
+
+  /** Decides about Lua code that has exceeded the time limit in a C function. No script runs while a library loads. */
+  mayAbortInC(): boolean {
+    const { running } = this;
+    if (running === null || this.mayAbort(running)) return true;
+    if (!running.wasReportedStuck) this.node.log('warning', STUCK);
+    running.wasReportedStuck = true;
+    return false;
   }
 
   private pass(running: Running, args: number, reply: ReplyWriter): void {
