@@ -13,6 +13,7 @@ import { type Reply, ReplyError, encodeRequest } from '../../resp/reply-reader.j
 import { type FollowEffect, type FollowEvent, Follower } from '../../replication/replica.js';
 import type { Node } from '../node.js';
 import type { UnappliedWrite } from './apply-guard.js';
+import { HaltFile } from './halt-file.js';
 import { PrimaryStream, type StreamListener } from './primary-stream.js';
 import { SyncLoader, type SyncOutcome } from './sync-loader.js';
 import { ReadBatching } from './read-batching.js';
@@ -42,6 +43,7 @@ export class PrimaryLink {
   mayBatchReads = false;
   /** Null unless the stream is open and its reads can be batched. */
   batching: ReadBatching | null = null;
+  private readonly haltFile: HaltFile;
   private connection: RespConnection | null = null;
   private throttle: ReadThrottle | null = null;
   /** Identifies the current connection, so that events from closed connections are ignored. */
@@ -61,6 +63,10 @@ export class PrimaryLink {
     private readonly listener: StreamListener,
   ) {
     const { config } = node;
+    this.haltFile = new HaltFile(node);
+    config.onChange(() => {
+      if (this.halt !== null) this.haltFile.write(this.halt); // `dir` or `dbfilename` may have changed
+    });
     this.follower = new Follower(() => ({
       listeningPort:
         config.replicaAnnouncePort || (config.tlsReplication && config.tlsPort ? config.tlsPort : config.port),
@@ -229,7 +235,7 @@ export class PrimaryLink {
     if (!outcome.ok && outcome.unapplied !== undefined) this.recordHalt(outcome.unapplied, this.syncOffset);
     if (!outcome.ok) return this.step({ kind: outcome.isRefused ? 'SyncRefused' : 'SyncFailed' });
     if (link === null) throw new Error('a full sync completed without a link to the primary');
-    this.halt = null;
+    this.clearHalt();
     node.replication.adoptHistory(this.syncId, this.syncOffset);
     this.openStream(link, outcome.database);
     this.step({ kind: 'Synced' });
@@ -298,10 +304,21 @@ export class PrimaryLink {
   private recordHalt(write: UnappliedWrite, offset: number): void {
     const { node } = this;
     this.halt = { ...write, offset };
+    this.haltFile.write(this.halt);
     this.canResume = this.isSynced = false;
     node.replication.replicas.disconnectAll(); // sub-replicas cannot sync until our link is up again
     node.durable?.renewCopy();
     node.offsetWanted(); // tell the cluster core now, or a vote could still promote this replica
+  }
+
+  /** Call before the data is loaded, so that INFO never shows a halted replica as eligible. */
+  restoreHalt(): void {
+    this.halt = this.haltFile.read();
+  }
+
+  clearHalt(): void {
+    this.halt = null;
+    this.haltFile.remove();
   }
 
   /** Discards the state needed for a partial resync (Redis: replicationDiscardCachedMaster). */

@@ -182,6 +182,9 @@ export class Replication implements ChangeSink {
   /** Creates the backlog when the first replica requests a sync. */
   openBacklog(): void {
     if (this.backlog !== null) return;
+    // A halted replica that restarts without `replicaof` keeps its halt, because Sentinel makes it a replica again.
+    // Once it has a replica of its own, it has been promoted.
+    if (this.primary === null) this.primaryLink.clearHalt();
     this.history.renew();
     this.createBacklog();
     const { id, secondId } = this.history;
@@ -220,8 +223,9 @@ export class Replication implements ChangeSink {
     if (this.mayConnect) primaryLink.step({ kind: 'Follow', host, port, isFailover });
   }
 
-  /** Applies the `replicaof` directive before the dataset is loaded. */
+  /** Applies the `replicaof` directive and an earlier halt before the dataset is loaded. */
   applyConfiguredRole(): void {
+    this.primaryLink.restoreHalt();
     const { replicaof } = this.node.config;
     if (replicaof === null) return;
     this.primary = replicaof;
@@ -236,9 +240,10 @@ export class Replication implements ChangeSink {
 
   /** Promotes this replica to primary. Returns false if it is already a primary. */
   promote(): boolean {
-    if (this.primary === null) return false;
-    this.becomePrimary();
-    return true;
+    const isReplica = this.primary !== null;
+    if (isReplica) this.becomePrimary();
+    else this.primaryLink.clearHalt(); // it may have restarted without `replicaof`
+    return isReplica;
   }
 
   private becomePrimary(): void {
@@ -251,7 +256,7 @@ export class Replication implements ChangeSink {
     // replication ID instead of keeping it as the secondary ID.
     if (primaryLink.halt === null) this.branch();
     else this.history.renew();
-    primaryLink.halt = null;
+    primaryLink.clearHalt();
     this.replicas.disconnectAll();
     this.replicas.noneSince = this.node.host.monotonicMs();
     this.node.dispatcher.propagation.forceSelect('stream');
@@ -347,6 +352,7 @@ export class Replication implements ChangeSink {
     const isValid = id.length === ID_DIGITS && Number.isSafeInteger(offset) && offset >= 0;
     if (!isValid || !(database >= 0 && database < this.node.engine.databaseCount) || this.backlog !== null) return;
     const { history, primaryLink, node } = this;
+    if (primaryLink.halt !== null) return; // the file is older than the halt, which only a full sync ends
     if (node.isReplica) {
       history.adopt(id, offset);
       this.isHistoryRestored = true;

@@ -21,7 +21,10 @@ const resp = (...lines: string[]): string => lines.map((line) => encodeRequest(l
 
 /** Creates a replica whose primary is simulated by the test. */
 function replicaOfTest(...conf: string[]) {
-  const { host, node } = connectedReplica(...conf);
+  return playPrimary(connectedReplica(...conf));
+}
+
+function playPrimary({ host, node }: ReturnType<typeof connectedReplica>) {
   const handshake = (): void => {
     host.events?.onUp();
     const before = host.sent.length;
@@ -222,6 +225,64 @@ test('a replica that failed to apply a write cannot fail over until it resyncs, 
 
   all.advance(6000);
   expect(savedText()).not.toContain('haltedOffset');
+});
+
+describe('outside a cluster, a restart', () => {
+  const REPLICAOF = 'replicaof 10.0.0.1 6379';
+
+  function halted(...conf: string[]) {
+    const replica = replicaOfTest(...conf);
+    replica.sync();
+    replica.host.receive(resp('SET a 1'));
+    replica.host.advance(2000);
+    replica.host.receive(resp('FUTURE.SET k'));
+    return replica;
+  }
+
+  function restart(old: { host: OneLinkHost }, ...conf: string[]) {
+    const host = new OneLinkHost();
+    for (const [path, bytes] of old.host.pages) host.pages.set(path, Buffer.from(bytes));
+    const node = nodeOn(host, conf);
+    node.start();
+    host.advance(2000);
+    return playPrimary({ host, node });
+  }
+
+  test.each(['save ""', 'save 1 1', 'appendonly yes'])('keeps a halt until a full sync succeeds: %s', (conf) => {
+    const replica = restart(restart(halted(conf), REPLICAOF, conf), REPLICAOF, conf);
+    expect(replica.info()).toMatchObject({
+      slave_priority: 0,
+      slave_halted_command: 'future.set',
+      slave_halted_error: "ERR unknown command 'FUTURE.SET'",
+      slave_halted_offset: resp('SET a 1').length,
+    });
+    replica.sync();
+    expect(replica.host.sent).toContain(resp('PSYNC ? -1'));
+    expect([replica.info().slave_priority, restart(replica, REPLICAOF, conf).info().slave_priority]).toEqual([
+      100, 100,
+    ]);
+  });
+
+  test.each([REPLICAOF, 'save ""'])('does not bring back a halt that REPLICAOF NO ONE has ended: %s', (conf) => {
+    const replica = restart(halted(), conf);
+    replica.node.replication.promote();
+    expect(restart(replica, REPLICAOF).info().slave_priority).toBe(100);
+  });
+
+  test('as a primary keeps the halt, unless the server gets a replica of its own', () => {
+    for (const hasReplica of [false, true]) {
+      const { node, info } = restart(halted());
+      if (hasReplica) node.replication.openBacklog();
+      node.replication.follow('10.0.0.1', 6379, false);
+      expect(info().slave_priority).toBe(hasReplica ? 100 : 0);
+    }
+  });
+
+  test('takes a damaged file for a halt', () => {
+    const replica = halted();
+    replica.host.pages.set('dump.rdb.halted', Buffer.from('\0'));
+    expect(restart(replica, REPLICAOF).info()).toMatchObject({ slave_priority: 0, slave_halted_command: 'unknown' });
+  });
 });
 
 describe('back-off between full syncs', () => {
