@@ -60,10 +60,14 @@ export class NodeCommandChecks extends ClientChecks<Client> implements CommandCh
   readonly holds = new Set<(request: Request, session: Session) => boolean>();
   private readonly inspectors: CommandInspector[] = [];
 
-  /** Passes every executed command to `inspector`, including those of transactions and scripts. */
-  inspectWith(inspector: CommandInspector): void {
+  /** Passes every executed command to `inspector`, also in transactions and scripts, until the result is called. */
+  inspectWith(inspector: CommandInspector): () => void {
     this.inspectors.push(inspector);
     this.set('inspected', true);
+    return () => {
+      this.inspectors.splice(this.inspectors.indexOf(inspector), 1);
+      this.set('inspected', this.inspectors.length > 0);
+    };
   }
 
   set(bit: keyof typeof ALERT, on: boolean): void {

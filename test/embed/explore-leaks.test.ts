@@ -6,8 +6,8 @@ import { captureReports } from './explore-output.js';
 
 captureReports();
 
-async function setUp() {
-  const server = await startServer({ data: { settings: 'kept' } });
+async function setUp(options = {}) {
+  const server = await startServer({ data: { settings: 'kept' }, ...options });
   onTestFinished(() => server.close());
   const connect = (options = {}) => {
     const client = new Redis(server.url, options).on('error', () => {});
@@ -101,16 +101,78 @@ test('keys that are one word each are counted together', async () => {
   expect(await report((n) => client.set('a'.repeat(n), 1), { leaks: 10 })).toMatch(/\(\*\): 5, 7, 9, 11\n.*: a+\n/);
 });
 
-test('a growing collection is a leak, unless it is trimmed, expires or is a stream', async () => {
+test('a growing collection is a leak, unless it is trimmed or expires', async () => {
   const { client, report } = await setUp();
   const step = async (n) => {
     await client.multi().hset('hash', n, 1).rpush('list', n).sadd('set', n).zadd('zset', n, n).exec();
     await client.multi().lpush('recent', n).ltrim('recent', 0, 9).sadd('today', n).expire('today', 600).exec();
-    await client.multi().xadd('events', '*', 'n', n).hset(`order:${n}`, 'total', 1).exec();
+    await client.multi().xadd('events', 'MAXLEN', 1000, '*', 'n', n).hset(`order:${n}`, 'total', 1).exec();
   };
   const text = await report(step, { accept: ['keys order:*', 'elements zset'] });
   expect(text).toMatch(/found 3 leaks.*Accepted 'elements zset'/s);
   for (const key of ['hash', 'list', 'set']) expect(text).toContain(`of keys without a TTL (${key}): 12, 18, 24, 30`);
+});
+
+/** Runs every program, each on the key that has its name, and returns the keys that are reported. */
+async function leakingKeys(programs: Record<string, (n: number) => string[]>) {
+  const { client, report } = await setUp({ compat: 'redis-8', modules: 'all' });
+  const text = await report(async (n) => {
+    for (const [key, program] of Object.entries(programs))
+      for (const line of program(n)) await client.call(...line.split(' ').map((word) => (word === 'K' ? key : word)));
+  });
+  expect(text).toMatch(/ran the function 30 times/);
+  return [...text.matchAll(/ without a TTL \((.*)\):/g)].map(([, key]) => key).sort();
+}
+
+const withGroup = (n: number, ...lines: string[]) => [...(n === 1 ? ['XGROUP CREATE K g $ MKSTREAM'] : []), ...lines];
+const numbers = (from: number, to: number) => Array.from({ length: to - from }, (_, i) => from + i);
+
+test.each<Record<string, (n: number) => string[]>>([
+  {
+    stream: () => ['XADD K * maxlen 5'],
+    unacknowledged: (n) => withGroup(n, 'XADD K MAXLEN 3 * a 1', 'XREADGROUP GROUP g c STREAMS K >'),
+    consumers: (n) => withGroup(n, `XGROUP CREATECONSUMER K g c${n}`),
+    groups: (n) => [`XGROUP CREATE K g${n} $ MKSTREAM`],
+    appended: () => ['APPEND K 1'],
+    rewritten: (n) => [`SET K ${numbers(0, n)}`],
+    sometimes: (n) => (n % 3 === 0 ? ['APPEND K line'] : []),
+    bitmap: (n) => [`SETBIT K ${n * 100} 1`],
+  },
+  {
+    json: (n) => ['JSON.SET K $ {"a":[]} NX', `JSON.ARRAPPEND K $.a ${n}`],
+    series: (n) => [`TS.ADD K ${n} 1`],
+    bloom: (n) => [`BF.ADD K ${n}`],
+    cuckoo: (n) => [`CF.ADD K ${n}`],
+    vectors: (n) => [`VADD K VALUES 2 1 ${n} e${n}`],
+    suggestions: (n) => [`FT.SUGADD K word${n} 1`],
+    array: (n) => [`ARSET K ${n} v`],
+  },
+])('a growing value of any type is a leak %#', async (programs) => {
+  expect(await leakingKeys(programs)).toEqual(Object.keys(programs).sort());
+});
+
+test('a value of any type that has a limit is no leak', async () => {
+  const leaking = await leakingKeys({
+    capped: () => ['XADD K NOMKSTREAM MAXLEN ~ 10000 * a 1', 'XADD K maxlen ~ 10000 * a 1'],
+    trimmed: () => ['XADD K * a 1', 'XTRIM K MINID ~ 5'],
+    inScript: () => [`EVAL redis.call('xadd',KEYS[1],'MAXLEN','~',1e4,'*','a',1) 1 K`],
+    consumed: (n) =>
+      withGroup(n, `XADD K ${n} a 1`, 'XREADGROUP GROUP g c STREAMS K >', `XACK K g ${n}`, `XDEL K ${n}`),
+    counter: (n) => [`INCRBY K ${Math.round(1.5 ** n)}`],
+    float: () => ['INCRBYFLOAT K 0.1'],
+    counters: (n) => [`SET K ${[n * 4, n * 5, n * 7]}`],
+    replaced: (n) => [`SET K ${'x'.repeat(n % 2 === 0 ? n * 10 : 5)}`],
+    lastTwenty: (n) => [`SET K ${numbers(Math.max(0, n - 20), n).map((id) => `event-number-${id}`)}`],
+    expiring: () => ['APPEND K line', 'EXPIRE K 600'],
+    visitors: (n) => [`PFADD K ${n}`],
+    json: () => ['JSON.SET K $ {"n":0} NX', 'JSON.NUMINCRBY K $.n 7'],
+    series: (n) => [`TS.ADD K ${n} 1 RETENTION 60000`],
+    bloom: (n) => [`BF.INSERT K CAPACITY 1000 NONSCALING ITEMS ${n}`],
+    cuckoo: (n) => [`CF.ADD K ${n}`, `CF.DEL K ${n}`],
+    top: (n) => [...(n === 1 ? ['TOPK.RESERVE K 100'] : []), `TOPK.ADD K ${n}`],
+    digest: (n) => [...(n === 1 ? ['TDIGEST.CREATE K'] : []), `TDIGEST.ADD K ${n}`],
+  });
+  expect(leaking).toEqual([]);
 });
 
 test.each([

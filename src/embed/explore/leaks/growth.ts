@@ -1,9 +1,12 @@
 /** Decides which counts keep growing. */
-import { type Group, RESOURCES, type Resource, type Usage } from './usage.js';
+import { type Group, isPerKey, RESOURCES, type Resource, type Usage } from './usage.js';
 
 export interface Growth extends Omit<Group, 'count'> {
   readonly counts: readonly number[];
 }
+
+/** A value that gains fewer bytes from one sample to the next may only hold numbers that get more digits. */
+const MIN_BYTES = 3;
 
 /** The first runs may fill pools and caches, so the samples start after two fifths of the runs. */
 export function sampledRuns(runs: number): number[] {
@@ -16,8 +19,8 @@ export function growthIn(samples: readonly Usage[]): Growth[] {
     const all = seriesOf(resource, samples);
     // The connections of a fixed pool move between groups as they are used.
     if (resource === 'connections' && !mergeBy(all, () => '*').some(rises)) return [];
-    const growing = all.filter(rises);
-    if (resource !== 'elements') {
+    const growing = all.filter(resource === 'bytes' ? risesSteadily : rises);
+    if (!isPerKey(resource)) {
       // IDs that look like words give each name its own pattern, so only their sum grows.
       let others = all;
       for (const widen of [(pattern: string) => pattern.replace(/:[^:]*/g, ':*'), () => '*']) {
@@ -55,6 +58,12 @@ function mergeBy(groups: readonly Growth[], newPattern: (pattern: string) => str
 
 function rises({ counts }: Growth): boolean {
   return counts.every((count, i) => i === 0 || count > counts[i - 1]!);
+}
+
+/** A value that has reached its limit can still gain a few bytes, but far fewer than while it was filling. */
+function risesSteadily({ counts }: Growth): boolean {
+  const gains = counts.slice(1).map((count, i) => count - counts[i]!);
+  return gains.every((gain) => gain >= Math.max(MIN_BYTES, gains[0]! / 10));
 }
 
 function gainOf({ counts }: Growth): number {

@@ -15,7 +15,9 @@ import { ScheduleRunner } from '../schedule/runner.js';
 import type { Target } from '../target.js';
 import { type Growth, growthIn, sampledRuns } from './growth.js';
 import { ListenerWatch } from './listeners.js';
+import { TrimWatch } from './trims.js';
 import { RESOURCES, Usage } from './usage.js';
+import { Variation } from './variation.js';
 
 /** The first sample follows run 12: after a pool of ten is full, and after Node.js warns of an eleventh listener. */
 const DEFAULT_RUNS = 30;
@@ -32,6 +34,7 @@ export class LeakSearch {
   private readonly runs: number;
   private readonly rules: readonly string[];
   private readonly samples: Usage[] = [];
+  private readonly trims = new TrimWatch();
   private commands = 0;
   private repeatsKeys = false;
 
@@ -63,6 +66,7 @@ export class LeakSearch {
       return this.conclude(growthIn(this.samples), backlogs);
     } finally {
       listeners.close();
+      this.trims.close();
     }
   }
 
@@ -84,10 +88,14 @@ export class LeakSearch {
   private async repeat(listeners: ListenerWatch): Promise<void> {
     const { target, driver } = this;
     let previousKeys = '';
+    let variation: Variation | undefined;
     for (let n = 1; n <= this.runs; n++) {
       const run = new Run(null);
       target.checkOwned();
-      target.setFilter(run.filter);
+      target.setFilter((node, request, client) => {
+        this.trims.watch(node);
+        return run.filter(node, request, client);
+      });
       const actors = new ScheduleRunner(target.servers);
       const thrown = await driver
         .call(run, `run ${n}`, actors)
@@ -103,13 +111,17 @@ export class LeakSearch {
       previousKeys = keys;
       this.commands = Math.max(this.commands, run.count);
       if (sampledRuns(this.runs).includes(n)) this.samples.push(await this.sample(listeners));
+      const [first, second] = this.samples;
+      if (variation?.keys.size) variation.observe(await this.sample(listeners, variation.keys));
+      if (first && second) variation ??= new Variation(first, second, this.runs - n);
     }
+    variation?.removeVarying(this.samples[1]!); // a count that is missing from one sample does not rise
   }
 
-  private async sample(listeners: ListenerWatch): Promise<Usage> {
+  private async sample(listeners: ListenerWatch, onlyKeys?: ReadonlySet<string>): Promise<Usage> {
     await flushLoopback();
     this.target.checkOwned();
-    const usage = new Usage();
+    const usage = new Usage(this.trims, onlyKeys);
     for (const server of this.target.servers)
       if (server.isActive) await server.withAdminConnection((runner) => usage.addServer(runner));
     listeners.addTo(usage);

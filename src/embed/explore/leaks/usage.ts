@@ -2,11 +2,13 @@
 import { keyCountsOf, parseInfo } from '../../../client/info.js';
 import { patternsOf } from '../../check/key-patterns.js';
 import { applicationClients, bytesOf, type CommandRunner, listOf } from '../../connection.js';
-import { LENGTH_COMMANDS } from '../length-commands.js';
+import { sizeOf } from './sizes.js';
+import type { TrimWatch } from './trims.js';
 
 export const RESOURCES = {
   keys: { title: 'Keys without a TTL', advice: 'Delete them, or give them a TTL.' },
   elements: { title: 'Elements of keys without a TTL', advice: 'Remove each element when the work ends.' },
+  bytes: { title: 'Bytes of values without a TTL', advice: 'Limit the size of the value, or give it a TTL.' },
   subscriptions: { title: 'Subscriptions', advice: 'Unsubscribe when the work ends.' },
   connections: { title: 'Connections', advice: 'Close each client, or share one.' },
   listeners: { title: 'Event listeners', advice: 'Remove each listener when the work ends.' },
@@ -23,17 +25,29 @@ export interface Group {
   count: number;
 }
 
+export function isPerKey(resource: Resource): boolean {
+  return resource === 'elements' || resource === 'bytes';
+}
+
 const SCAN_COUNT = 10_000;
 const NO_TTL = -1;
+/** A worker can delete or replace a key between TYPE and the next command. */
+const KEY_CHANGED = /WRONGTYPE|no such key|not found|does not exist/;
 
 /** What the application holds at one moment. */
 export class Usage {
   readonly groups = new Map<string, Group>();
 
+  constructor(
+    private readonly trims: TrimWatch,
+    /** If given, other keys are skipped. */
+    private readonly onlyKeys?: ReadonlySet<string>,
+  ) {}
+
   add(resource: Resource, name: string, count = 1, database = 0): void {
     const pattern = patternsOf([{ name, slot: null }])[0]!;
-    // Elements are counted per key. Otherwise each leaked hash would be reported twice.
-    const id = resource === 'elements' ? `${resource} ${database} ${name}` : `${resource} ${pattern}`;
+    // Sizes are counted per key. Otherwise each leaked hash would be reported twice.
+    const id = isPerKey(resource) ? `${resource} ${database} ${name}` : `${resource} ${pattern}`;
     if (!this.groups.has(id)) this.groups.set(id, { resource, pattern, example: name, count: 0 });
     this.groups.get(id)!.count += count;
   }
@@ -65,13 +79,14 @@ export class Usage {
   }
 
   private async addKey(runner: CommandRunner, database: number, key: Buffer): Promise<void> {
-    if (Number(await runner.execute(['PTTL', key])) !== NO_TTL) return;
-    this.add('keys', bytesOf(key));
-    const type = bytesOf(await runner.execute(['TYPE', key]));
-    // Libraries keep event logs in streams, and trim them only after thousands of entries.
-    if (type === 'stream') return;
-    const command = LENGTH_COMMANDS[type];
-    if (command) this.add('elements', bytesOf(key), Number(await runner.execute([command, key])), database);
+    const name = bytesOf(key);
+    if (this.onlyKeys?.has(name) === false || Number(await runner.execute(['PTTL', key])) !== NO_TTL) return;
+    this.add('keys', name);
+    const size = await sizeOf(runner, key, this.trims.has(database, name)).catch((error: Error) => {
+      if (!KEY_CHANGED.test(error.message)) throw error;
+      return null;
+    });
+    if (size !== null) this.add(size.resource, name, size.count, database);
   }
 
   private async addChannels(runner: CommandRunner, prefix: '' | 'SHARD'): Promise<void> {

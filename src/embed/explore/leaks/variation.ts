@@ -1,0 +1,39 @@
+/**
+ * Tells a value that grows from one that each run replaces with another of a different length. The four samples of
+ * such a value rise by chance in one search of 24, so the suspects are also measured after every run in between.
+ */
+import type { Usage } from './usage.js';
+
+/** A value that grows may still shrink in one run out of this many. */
+const RUNS_PER_FALL = 6;
+
+export class Variation {
+  private readonly suspects = new Map<string, { name: string; bytes: number; falls: number }>();
+
+  /** `runs` is the number of runs that follow the second sample. */
+  constructor(
+    first: Usage,
+    second: Usage,
+    private readonly runs: number,
+  ) {
+    for (const [id, { resource, example, count }] of second.groups)
+      if (resource === 'bytes' && count > (first.groups.get(id)?.count ?? 0))
+        this.suspects.set(id, { name: example, bytes: count, falls: 0 });
+  }
+
+  get keys(): Set<string> {
+    return new Set([...this.suspects.values()].map(({ name }) => name));
+  }
+
+  observe({ groups }: Usage): void {
+    for (const [id, suspect] of this.suspects) {
+      const bytes = groups.get(id)?.count ?? 0;
+      if (bytes < suspect.bytes) suspect.falls++;
+      suspect.bytes = bytes;
+    }
+  }
+
+  removeVarying({ groups }: Usage): void {
+    for (const [id, { falls }] of this.suspects) if (falls * RUNS_PER_FALL > this.runs) groups.delete(id);
+  }
+}
