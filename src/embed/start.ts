@@ -71,8 +71,11 @@ export function exploreIn(globals: object): typeof api.explore {
 
 export const explore = exploreIn(globalThis);
 
-export const explorePairs: typeof api.explorePairs = (target, options) =>
-  withCallerStack(() => searchPairs(target, options));
+export function explorePairsIn(globals: object): typeof api.explorePairs {
+  return (target, options) => withCallerStack(() => searchPairs(target, options, globals));
+}
+
+export const explorePairs = explorePairsIn(globalThis);
 
 /** For the pytest plugin, which runs the function itself. */
 export function exploreStepwise(target: unknown, options: api.ExploreOptions, hasCheck: boolean): StepwiseSearch {

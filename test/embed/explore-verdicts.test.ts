@@ -4,6 +4,7 @@ import { randomUUID } from 'node:crypto';
 import { Redis } from 'ioredis';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { parseRule, ruleFor } from '../../src/embed/explore/accept.js';
+import { withoutNewSnapshots } from '../../src/embed/explore/snapshot-use.js';
 import { explore } from '../../src/embed/start.js';
 import { errorOf, firstFailure, ioredis, newServer, PATIENT } from './schedule/helpers.js';
 
@@ -98,20 +99,44 @@ test.each([
   expect(parseRule(rule).matches(failure(message.replaceAll('1', '10')))).toBe(false);
 });
 
-test('a snapshot matcher in the function or the check causes a warning', async () => {
-  const { client, search, warn } = await setUp();
-  const recorder = { toMatchSnapshot() {} };
-  await search(() => client.incr('n').then(() => recorder.toMatchSnapshot()));
-  await search(() => client.incr('n'), { check: () => recorder.toMatchSnapshot() });
-  expect(warn.mock.calls.filter(([text]) => text.includes('records a new snapshot'))).toHaveLength(2);
+test('a snapshot that each case would record is refused, also in a helper that hides the error', async () => {
+  const { client, search } = await setUp();
+  const numbered = (value) => expect(value).toMatchSnapshot();
+  const empty = (value) => expect(value).toMatchInlineSnapshot();
+  const searches = [
+    () => search(() => client.incr('n').then(numbered)),
+    () => search(() => client.incr('n').then(empty)),
+    () => search(() => client.incr('n'), { check: () => numbered(1) }),
+    () =>
+      search(({ together }) =>
+        together(() =>
+          client
+            .get('n')
+            .then(numbered)
+            .catch(() => {}),
+        ),
+      ),
+  ];
+  for (const start of searches) await expect(start()).rejects.toThrow(/^[^\n]* would be recorded anew in each run/);
 });
 
-test('a numbered snapshot in a helper causes a warning, and an inline one does not', async () => {
-  const { client, search, warn } = await setUp();
-  const inline = (value) => expect(value).toMatchInlineSnapshot(`null`);
-  const numbered = (value) => expect(value).toMatchSnapshot();
-  await search(({ together }) => together(() => client.get('n').then(inline)));
-  expect(warn).not.toHaveBeenCalled();
-  await search(({ together }) => together(() => client.get('n').then(numbered)));
-  expect(warn.mock.calls[0][0]).toContain('records a new snapshot');
+test('in other runners, the source shows a snapshot', async () => {
+  const guard = (source: string) => withoutNewSnapshots([new Function('t', source)], {}, async () => 'searched');
+  await expect(guard('t.assert.snapshot(1)')).rejects.toThrow('assert.snapshot() would be recorded anew');
+  expect(await guard('t.assert.ok(1); // not t.assert.snapshot(1)')).toBe('searched');
+});
+
+test('an inline snapshot judges every case, even under --update', async () => {
+  const { client, search } = await setUp();
+  const { snapshotState } = expect.getState();
+  const mode = snapshotState._updateSnapshot;
+  onTestFinished(() => void (snapshotState._updateSnapshot = mode));
+  snapshotState._updateSnapshot = 'all';
+  await search(async () => expect(await client.set('k', 1)).toMatchInlineSnapshot(`"OK"`));
+  const counts = async () => expect(await client.incr('n')).toMatchInlineSnapshot(`1`);
+  expect(await firstFailure(search(counts))).toBe('lost-reply@1');
+  const outdated = async () => expect(await client.set('k', 1)).toMatchInlineSnapshot(`"old"`);
+  await search(outdated).catch(() => {});
+  expect(snapshotState._inlineSnapshots.splice(0)).toEqual([]); // the changes that Vitest would make to this file
+  snapshotState.unmatched.clear();
 });

@@ -10,7 +10,7 @@ import { type Call, type Driver, FUNCTION_WORDING, type Thrown, type Wording } f
 import { watchInterruptions } from './interruptions.js';
 import { callWithContext } from './schedule/context.js';
 import { search } from './search.js';
-import { watchSnapshots } from './snapshot-use.js';
+import { withoutNewSnapshots } from './snapshot-use.js';
 
 /** Below the five seconds that Vitest and Jest give a test, so that a hang is reported with its case. */
 const DEFAULT_TIMEOUT_MS = 3000;
@@ -33,9 +33,10 @@ export function exploreFunction(
   globals: object,
 ): Promise<ExploreSummary> {
   checkArgument('The second argument of explore()', test, FUNCTION);
-  const warnings = watchSnapshots([test, Object(options).check], globals);
   // `search` validates the target and the options before it uses the driver.
-  return withDriver(target, test, options, (driver) => search(target, { ...driver, warnings }, options));
+  return withoutNewSnapshots([test, Object(options).check], globals, () =>
+    withDriver(target, test, options, (driver) => search(target, driver, options)),
+  );
 }
 
 export function withDriver<T>(

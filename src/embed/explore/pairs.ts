@@ -7,6 +7,7 @@ import type { PairCaller } from './pairs/caller.js';
 import { PairSearch } from './pairs/search.js';
 import { searchError } from './report.js';
 import { RULES } from './search.js';
+import { withoutNewSnapshots } from './snapshot-use.js';
 
 const CALLER: PairCaller = {
   wording: {
@@ -38,11 +39,17 @@ const PAIR_RULES: Rules<ExplorePairsOptions> = {
   budgetMs: RULES.budgetMs,
 };
 
-export async function searchPairs<T>(target: unknown, options: ExplorePairsOptions<T>): Promise<ExploreSummary> {
+export async function searchPairs<T>(
+  target: unknown,
+  options: ExplorePairsOptions<T>,
+  globals: object,
+): Promise<ExploreSummary> {
   checkOptions('explorePairs', options as ExplorePairsOptions, PAIR_RULES);
   if (options.actions === undefined || options.state === undefined)
     throw invalidOption("explorePairs() needs the options 'actions' and 'state'");
-  const { commands, cases, notes, text, ...report } = await new PairSearch(target, options, CALLER).run();
+  const functions = [options.setup, options.state, ...Object.values(options.actions)];
+  const search = new PairSearch(target, options, CALLER);
+  const { commands, cases, notes, text, ...report } = await withoutNewSnapshots(functions, globals, () => search.run());
   if (!report.hasPassed) throw searchError(text, report.failures);
   if (report.hasGaps || report.warnings.length > 0) process.emitWarning(text, 'SextetWarning');
   return { commands, cases, complete: report.isComplete, notes, text };

@@ -1,27 +1,73 @@
 /**
- * Notices snapshots that a test runner numbers. Each case gets its own, so a wrong result is recorded as correct.
+ * Keeps a test runner from recording snapshots during a search. Each case would record its own, so a wrong result
+ * would be stored as the correct one. A snapshot that is already in the source or in its own file is only compared.
  *
- * Runners have no public interface for this. The source text shows a direct call in any runner, and the private state
- * of Vitest and Jest also shows a call in a helper.
+ * Runners have no public interface for this. The source text shows a direct call in any runner. In Vitest and Jest,
+ * every matcher also calls `match` of the test file's snapshot state, which shows a call in a helper.
  */
-const NUMBERED_SNAPSHOT = /\b(toMatchSnapshot|matchSnapshot|toThrowErrorMatchingSnapshot|assert\.snapshot)(?=\()/;
-const VITEST_EXPECT = Symbol.for('expect-global');
+import { AsyncLocalStorage } from 'node:async_hooks';
+import { SextetError } from '../error.js';
 
-/** Returns a function that gives the warnings at the end of the search. `globals` is the test's global object. */
-export function watchSnapshots(functions: readonly unknown[], globals: object): () => string[] {
-  const source = functions.filter((each) => typeof each === 'function').join();
-  const before = countUsed(globals);
-  return () => {
-    const matcher = NUMBERED_SNAPSHOT.exec(source)?.[0];
-    if (matcher === undefined && countUsed(globals) - before <= 1) return [];
-    const name = matcher ?? 'toMatchSnapshot';
-    return [`${name}() records a new snapshot in each case, so wrong results pass. Compare with a fixed value.`];
-  };
+interface Match {
+  readonly isInline?: boolean;
+  readonly inlineSnapshot?: string;
+  /** Vitest's `toMatchFileSnapshot`. */
+  readonly rawSnapshot?: { readonly content?: string };
 }
 
-/** Counts the entries of the snapshot file that the tests have written or compared. */
-function countUsed(globals: object): number {
-  const expect = Reflect.get(globals, VITEST_EXPECT) ?? Reflect.get(globals, 'expect');
-  const state = expect?.getState?.()?.snapshotState;
-  return Object.keys(state?._snapshotData ?? {}).length - (state?._uncheckedKeys?.size ?? 0);
+interface SnapshotState {
+  match(options: Match): unknown;
+  _updateSnapshot: string;
+}
+
+const COMMENTS = /(?<=^|\s)(\/\/.*|\/\*[\s\S]*?\*\/)/g;
+const RECORDING_CALL = /\.(toMatchSnapshot|matchSnapshot|toThrowErrorMatchingSnapshot|assert\.(fileS|s)napshot)\(/;
+const VITEST_EXPECT = Symbol.for('expect-global');
+const JEST_MATCHERS = Symbol.for('$$jest-matchers-object');
+
+/** Runs `search`, which calls `functions`. `globals` is the test's global object. */
+export async function withoutNewSnapshots<T>(
+  functions: readonly unknown[],
+  globals: object,
+  search: () => Promise<T>,
+): Promise<T> {
+  const source = functions.filter((each) => typeof each === 'function').join('\n');
+  const matcher = RECORDING_CALL.exec(source.replace(COMMENTS, ''))?.[1];
+  if (matcher !== undefined) throw refusal(`${matcher}()`);
+  const expectState = Reflect.get(globals, VITEST_EXPECT)?.getState?.() ?? Reflect.get(globals, JEST_MATCHERS)?.state;
+  return expectState?.snapshotState ? withGuard(expectState.snapshotState, search) : search();
+}
+
+async function withGuard<T>(state: SnapshotState, search: () => Promise<T>): Promise<T> {
+  // Concurrent tests share the state, and may take snapshots of their own.
+  const inSearch = new AsyncLocalStorage<true>();
+  const { match } = state;
+  let refused: SextetError | null = null;
+  const guarded = (options: Match): unknown => {
+    if (inSearch.getStore() === undefined) return match.call(state, options);
+    if ((options.inlineSnapshot ?? options.rawSnapshot?.content) === undefined) {
+      const isFixed = options.isInline || options.rawSnapshot !== undefined;
+      refused ??= refusal(isFixed ? 'A snapshot that has no value yet' : 'toMatchSnapshot()');
+      throw refused;
+    }
+    const mode = state._updateSnapshot;
+    state._updateSnapshot = 'none'; // --update would store the result of a faulty case
+    try {
+      return match.call(state, options);
+    } finally {
+      state._updateSnapshot = mode;
+    }
+  };
+  state.match = guarded;
+  // The refusal replaces the verdict, because the function or `mayFail` may have swallowed it.
+  return inSearch.run(true, search).finally(() => {
+    inSearch.disable();
+    if (state.match === guarded) state.match = match;
+    if (refused !== null) throw refused;
+  });
+}
+
+function refusal(subject: string): SextetError {
+  const reason = `${subject} would be recorded anew in each run of the search, so wrong results would pass.`;
+  return new SextetError('INVALID_ARGUMENT', `${reason} Compare with a fixed value, as toEqual() or deepEqual() does.`);
 }

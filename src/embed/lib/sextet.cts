@@ -30,7 +30,8 @@ function startersFor(options: api.CommonOptions | null): Starters {
 const startServer: Starters['startServer'] = async (options = {}) => startersFor(options).startServer(options);
 const startCluster: Starters['startCluster'] = async (options = {}) => startersFor(options).startCluster(options);
 const explore = inProcess.exploreIn(globalThis);
-const { startSentinel, explorePairs, SextetError, expiring, sortedSet, stream } = inProcess;
+const explorePairs = inProcess.explorePairsIn(globalThis);
+const { startSentinel, SextetError, expiring, sortedSet, stream } = inProcess;
 
 // Node finds the named exports for `import` by parsing this literal, so it may contain plain names only.
 export = { startServer, startCluster, startSentinel, explore, explorePairs, SextetError, expiring, sortedSet, stream };
