@@ -48,6 +48,21 @@ inBrowser('the editor', (lab) => {
     expect(await codeIn(page)).toBe(starter);
   });
 
+  test('Undo takes back a huge paste over the code after a reload', async () => {
+    const page = await open();
+    await replaceCode(page, '// mine');
+    await editor(page).press('ControlOrMeta+a');
+    await editor(page).evaluate((element) => {
+      const clipboardData = new DataTransfer();
+      clipboardData.setData('text/plain', '// a line of the wrong file\n'.repeat(15_000));
+      element.dispatchEvent(new ClipboardEvent('paste', { clipboardData, bubbles: true }));
+    });
+    await page.reload();
+    expect(await codeIn(page)).toContain('wrong file');
+    await editor(page).press('ControlOrMeta+z');
+    expect((await codeIn(page)).slice(0, 100)).toBe('// mine');
+  });
+
   test('two tabs continue from each other’s code', async () => {
     const first = await open();
     const second = await first.context().newPage();

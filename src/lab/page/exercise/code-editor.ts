@@ -33,6 +33,8 @@ export interface EditorListener {
 
 /** A burst of typing is one step. The history is stored with every edit, so it must stay small. */
 const UNDO_STEPS = 300;
+/** A longer text is not repeated in its stored history, which would be too large to keep. Its length identifies it. */
+const MAX_REPEATED_LENGTH = 50_000;
 /** Stands for "until the next key" in `setTabFocusMode`. */
 const ONE_DAY_MS = 86_400_000;
 
@@ -76,9 +78,18 @@ export class CodeEditor {
   }
 }
 
+function draftOf(state: EditorState): Draft {
+  const json = state.toJSON({ history: historyField });
+  const source: string = json.doc;
+  const stored = source.length > MAX_REPEATED_LENGTH ? { ...json, doc: undefined, length: source.length } : json;
+  return { source, history: JSON.stringify(stored) };
+}
+
 function stateOf({ source, history: stored }: Draft, extensions: Extension): EditorState {
-  if (stored === null) return EditorState.create({ doc: source, extensions });
-  return EditorState.fromJSON(JSON.parse(stored), { extensions }, { history: historyField });
+  const json = stored === null ? {} : JSON.parse(stored);
+  if (json.length === source.length) json.doc = source;
+  if (json.doc === undefined) return EditorState.create({ doc: source, extensions });
+  return EditorState.fromJSON(json, { extensions }, { history: historyField });
 }
 
 function extensionsFor({ onEdit, onFocus, onRun, onEscape, onCheck }: EditorListener): Extension {
@@ -116,8 +127,7 @@ function extensionsFor({ onEdit, onFocus, onRun, onEscape, onCheck }: EditorList
       click: (_, view) => view.setTabFocusMode(false),
     }),
     EditorView.updateListener.of(({ state, transactions }) => {
-      if (transactions.some((one) => one.docChanged && !one.annotation(alreadyStored)))
-        onEdit({ source: state.doc.toString(), history: JSON.stringify(state.toJSON({ history: historyField })) });
+      if (transactions.some((one) => one.docChanged && !one.annotation(alreadyStored))) onEdit(draftOf(state));
     }),
   ];
 }
