@@ -12,9 +12,18 @@ interface DialogProps {
 export function Dialog({ title, onClose, children }: DialogProps): JSX.Element {
   const dialog = useRef<HTMLDialogElement>(null);
   useLayoutEffect(() => dialog.current!.showModal(), []);
+  // Closing returns the focus to the opener, and removing the element does not.
+  const close = (): void => {
+    dialog.current!.close();
+    onClose();
+  };
+  // The event comes late. Once this dialog is gone, `onClose` would close the next one.
+  const onClosed = (): void => {
+    if (dialog.current) onClose();
+  };
   return (
-    <dialog ref={dialog} onClose={onClose} onKeyDown={(event) => event.stopPropagation()} aria-label={title}>
-      <Panel title={title} onClose={onClose}>
+    <dialog ref={dialog} onClose={onClosed} onKeyDown={(event) => event.stopPropagation()} aria-label={title}>
+      <Panel title={title} onClose={close}>
         {children}
       </Panel>
     </dialog>

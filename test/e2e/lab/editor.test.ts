@@ -63,6 +63,14 @@ inBrowser('the editor', (lab) => {
     expect((await codeIn(page)).slice(0, 100)).toBe('// mine');
   });
 
+  test('Close returns the focus to the button that opened a dialog', async () => {
+    const page = await lab().open(lab().address);
+    await button(page, 'Lessons').press('Enter');
+    await button(page, 'Close').press('Enter');
+    await page.locator('dialog').waitFor({ state: 'detached' });
+    expect(await page.locator('button:focus').allInnerTexts()).toEqual(['Lessons']);
+  });
+
   test('two tabs continue from each other’s code', async () => {
     const first = await open();
     const second = await first.context().newPage();
