@@ -51,6 +51,18 @@ test('the page tells an answer that is being judged from one that has its verdic
   expect([lab.isJudging, lab.verdict]).toEqual([true, undefined]);
 });
 
+test('the PFAIL lesson explains a leftover report, and accepts the same kills a second later', async () => {
+  const learner = await Learner.atQuestion('suspicion');
+  for (const other of ['7001', '7003']) {
+    const kills = [kill(other), kill('7002')];
+    expect((await learner.answer(kills))?.text).toContain(`${other} died before it withdrew its earlier report`);
+    await learner.tryAgain();
+    await learner.pass(1000);
+    expect((await learner.answer(kills))?.kind).toBe('correct');
+    await learner.tryAgain();
+  }
+});
+
 test('a request of the cluster client is judged by its final reply', async () => {
   const learner = await Learner.atQuestion('slots');
   expect((await learner.answer([visit('7001', 'MSET {user:1}:a 1 {user:1}:b 2')]))?.kind).toBe('correct');
