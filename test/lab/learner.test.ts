@@ -29,6 +29,16 @@ test('a rewind takes back an action that has not reached the simulator yet', asy
   expect(lab.scenario.steps).toEqual([]);
 });
 
+test('an answer that is still on its way does not start playback after Try again or a link', async () => {
+  const { lab, lesson } = await Learner.atQuestion('atomic');
+  const { scenario, player } = lab;
+  const askedAtMs = player.targetMs;
+  for (const leave of [() => lab.tryAgain(lesson), () => lab.open(scenario, askedAtMs)]) {
+    await Promise.all([lab.act(MOVE), leave()]);
+    expect([player.isPlaying, lab.scenario.steps]).toEqual([false, []]);
+  }
+});
+
 test('a link to an earlier time keeps its actions, and so does a rewind outside a lesson', async () => {
   const learner = await Learner.atQuestion('atomic');
   const { lab } = learner;

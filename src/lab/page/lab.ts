@@ -172,7 +172,7 @@ export class Lab {
   async act(...actions: readonly Action[]): Promise<void> {
     const atMs = this.player.targetMs;
     if (this.isAsking) this.credit ??= 'solved';
-    await this.attempt(async () => {
+    const done = this.attempt(async () => {
       let { scenario } = this;
       try {
         for (const action of actions) scenario = await this.backend.act(atMs, action);
@@ -181,8 +181,10 @@ export class Lab {
       }
       if (this.backend.capabilities.time) this.marks = this.marks.filter((mark) => mark.atMs <= atMs);
     });
-    // The answer to a lesson's question is checked only while time passes.
-    if (this.isAsking) this.autoplay();
+    const { revision } = this;
+    await done;
+    // An answer is checked only while time passes. A later change, such as Try again, decides for itself.
+    if (this.isAsking && revision === this.revision) this.autoplay();
   }
 
   get lesson(): Lesson | undefined {
