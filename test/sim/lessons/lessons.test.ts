@@ -325,6 +325,13 @@ describe('lessons', () => {
     expect(driver.answer(action)).toMatchObject({ kind: 'unfinished', text });
   });
 
+  it('a flag that only a minority has set is not reported as the view of the cluster', () => {
+    const isolation = split(['7004'], ['7001', '7002', '7003', '7005', '7006']);
+    expect(new LessonDriver('backlog').answer(...isolation)?.text).toContain(
+      '7004 is marked FAIL. 5 nodes are marked PFAIL by 7004.',
+    );
+  });
+
   it('a FAIL that rests on a report from an earlier scene is not blamed on a slow student', () => {
     expect(new LessonDriver('suspicion').answer(kill('7001'), kill('7002'))?.text).toContain('its earlier report');
   });

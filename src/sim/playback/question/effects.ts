@@ -1,22 +1,33 @@
 /** Says what the cluster did with an answer, by comparing the states before and after it. */
 import type { NodeSnapshot, Snapshot } from '../types.js';
 
-/** A condition of a node, and what to say of one node and of several that have entered it. */
-type Change = readonly [one: string, many: string, holds: (node: NodeSnapshot, snapshot: Snapshot) => boolean];
+type Flag = 'suspects' | 'failed';
+type Condition = (node: NodeSnapshot, snapshot: Snapshot) => boolean;
+/** A condition of a node, what to say of one node and of several that have entered it, and the flag behind it. */
+type Change = readonly [one: string, many: string, holds: Condition, flag?: Flag];
 
-const isFlagged = (flag: 'suspects' | 'failed', { name }: NodeSnapshot, { nodes }: Snapshot): boolean =>
-  nodes.some((node) => node.life === 'runs' && node[flag].includes(name));
+const markersOf = (flag: Flag, { name }: NodeSnapshot, { nodes }: Snapshot): NodeSnapshot[] =>
+  nodes.filter((node) => node.life === 'runs' && node[flag].includes(name));
+
+const isFailed: Condition = (node, all) => markersOf('failed', node, all).length > 0;
+const isOnlySuspected: Condition = (node, all) => markersOf('suspects', node, all).length > 0 && !isFailed(node, all);
+
+/** Names the nodes that have set a flag, unless they are a majority. A node that is cut off suspects all the others. */
+function attribution(flag: Flag, node: NodeSnapshot, all: Snapshot): string {
+  const markers = markersOf(flag, node, all);
+  const peers = all.nodes.filter(({ life, kind }) => life === 'runs' && kind === markers[0]!.kind);
+  return markers.length > peers.length / 2 ? '' : ` by ${subjectOf(markers, all)}`;
+}
 
 function changesIn(hasSentinels: boolean): Change[] {
   const [suspected, failed] = hasSentinels ? ['SDOWN', 'ODOWN'] : ['PFAIL', 'FAIL'];
-  const isOnlySuspected: Change[2] = (node, all) => isFlagged('suspects', node, all) && !isFlagged('failed', node, all);
   // biome-ignore format: a table
   return [
     ['is down',                'are down',                 ({ life }) => life === 'dead'],
     ['is paused',              'are paused',               ({ life }) => life === 'paused'],
     ['is running',             'are running',              ({ life }) => life === 'runs'],
-    [`is marked ${failed}`,    `are marked ${failed}`,     (node, all) => isFlagged('failed', node, all)],
-    [`is marked ${suspected}`, `are marked ${suspected}`,  isOnlySuspected],
+    [`is marked ${failed}`,    `are marked ${failed}`,     isFailed, 'failed'],
+    [`is marked ${suspected}`, `are marked ${suspected}`,  isOnlySuspected, 'suspects'],
     ['became a primary',       'became primaries',         ({ role }) => role === 'primary'],
     ['became a replica',       'became replicas',          ({ role }) => role === 'replica'],
     ['stopped serving',        'stopped serving',          ({ life, state }) => life === 'runs' && state === 'fail'],
@@ -29,12 +40,17 @@ export function describeEffects(before: Snapshot, now: Snapshot): string[] {
   const earlier = (node: NodeSnapshot): NodeSnapshot | undefined => before.nodes.find(({ name }) => name === node.name);
   const sentence = (nodes: readonly NodeSnapshot[], one: string, many: string): string[] =>
     nodes.length === 0 ? [] : [`${subjectOf(nodes, now)} ${nodes.length === 1 ? one : many}.`];
-  const changes = changesIn(now.nodes.some(({ kind }) => kind === 'sentinel')).flatMap(([one, many, holds]) => {
+  const hasSentinels = now.nodes.some(({ kind }) => kind === 'sentinel');
+  const changes = changesIn(hasSentinels).flatMap(([one, many, holds, flag]) => {
     const entered = now.nodes.filter((node) => {
       const was = earlier(node);
       return was !== undefined && holds(node, now) && !holds(was, before);
     });
-    return sentence(entered, one, many);
+    const by = entered.map((node) => (flag ? attribution(flag, node, now) : ''));
+    return [...new Set(by)].flatMap((suffix) => {
+      const group = entered.filter((_, i) => by[i] === suffix);
+      return sentence(group, one + suffix, many + suffix);
+    });
   });
   const added = now.nodes.filter((node) => earlier(node) === undefined);
   const gainers = now.nodes.filter((node) => {
