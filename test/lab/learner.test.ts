@@ -63,6 +63,7 @@ test('the page tells an answer that is being judged from one that has its verdic
 
 test('the PFAIL lesson explains a leftover report, and accepts the same kills a second later', async () => {
   const learner = await Learner.atQuestion('suspicion');
+  expect(learner.lesson.question.given).toContain('7002');
   for (const other of ['7001', '7003']) {
     const kills = [kill(other), kill('7002')];
     expect((await learner.answer(kills))?.text).toContain(`${other} died before it withdrew its earlier report`);

@@ -112,7 +112,7 @@ export const HANDOVER: Lesson = {
       if (isPromoted && modes.length > 0)
         return correct('The replica starts a manual failover. 7004 paused writes until 7001 had all of them.');
       const target = lastCommand(attempt, FAILOVER)?.node ?? failoversIn(attempt).at(-1)?.node ?? '7001';
-      return target === '7001' ? null : incorrect('CLUSTER FAILOVER goes to the replica that is to be promoted.');
+      return target === '7001' ? null : incorrect(`${target} got the command, and cannot promote another node.`);
     },
     solution: () => [type('7001', 'CLUSTER FAILOVER')],
   },

@@ -87,8 +87,9 @@ export const SUSPICION: Lesson = {
   ],
   question: {
     text: 'Kill nodes so that they are marked PFAIL but can never be marked FAIL.',
+    given: 'Leave 7002 running, because the reports of its last failure still count.',
     hint: 'FAIL needs reports from two of the three primaries. Each report takes a node timeout, so be quick.',
-    goal: 'dead nodes that stay PFAIL for good',
+    goal: 'dead nodes that stay PFAIL permanently',
     check(attempt) {
       const dead = standingKills(attempt).map(({ name }) => name);
       const survivors = attempt.now.nodes.filter(({ life, slots }) => life !== 'dead' && slots.length > 0);

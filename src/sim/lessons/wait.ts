@@ -84,7 +84,7 @@ export const WAIT: Lesson = {
   ],
   question: {
     text: 'Make a write on 7004 for which WAIT returns 1.',
-    hint: '7004 needs a running replica that can reach it. Then enter SET moon new and WAIT 1 500.',
+    hint: '7004 needs a replica that can reach it, so clear the active faults. Then enter SET moon new and WAIT 1 500.',
     goal: 'a write on 7004, and then a WAIT there that returns 1',
     check(attempt) {
       const wait = lastCommand(attempt, /^wait\s/i);

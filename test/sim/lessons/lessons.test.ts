@@ -254,7 +254,7 @@ const MISTAKES: Readonly<Record<string, readonly [explanation: string, ...action
   suspicion: ['7001 is FAIL', kill('7001')],
   election: ['not the primary of 7002', kill('7001')],
   tie: ['several replicas', kill('7002')],
-  handover: ['goes to the replica', type('7004', 'CLUSTER FAILOVER')],
+  handover: ['7004 got the command', type('7004', 'CLUSTER FAILOVER')],
   'split-brain': ['which elected it', ...split(['7004'], ['7001', '7002', '7003', '7005', '7006'])],
   wait: ['No replica has the write', type('7004', 'SET moon new'), type('7004', 'WAIT 1 500')],
   quorum: ['rejoined the in-sync set', { kind: 'resume', node: '7001' }],
