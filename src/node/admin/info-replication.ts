@@ -4,6 +4,7 @@
  * The field names use `master` and `slave` because clients parse them. `master_link_error` is a sextet extension that
  * reports why a replica cannot sync, such as a wrong password.
  */
+import type { ReplicationHalt } from '../../gossip/failover/election.js';
 import type { PrimaryLinkState } from '../../commands/server/time-role.js';
 import { type ReplicaState, lagSeconds } from '../../replication/primary.js';
 import type { Client } from '../client.js';
@@ -52,6 +53,8 @@ function replicaFields(node: Node, host: string, port: number, feed: PrimaryLink
   const now = node.host.monotonicMs();
   const isUp = feed === 'connected';
   const applied = primaryLink.canResume ? history.offset : NOTHING_APPLIED;
+  // Only the cluster state has a halt from before a restart. It learns of a recovery a moment after the link does.
+  const halt = primaryLink.halt ?? (primaryLink.isSynced ? null : (node.membership?.cluster.view.halt ?? null));
   return [
     ['master_host', host],
     ['master_port', port],
@@ -62,9 +65,9 @@ function replicaFields(node: Node, host: string, port: number, feed: PrimaryLink
     ['slave_repl_offset', applied],
     ...syncFields(node, now),
     ...(isUp ? [] : downFields(node, now)),
-    ...haltFields(node),
+    ...haltFields(halt),
     // Sentinel never promotes a replica with priority 0, so a halted replica reports 0.
-    ['slave_priority', primaryLink.halt === null ? config.replicaPriority : 0],
+    ['slave_priority', halt === null ? config.replicaPriority : 0],
     ['slave_read_only', config.replicaReadOnly ? 1 : 0],
     ['replica_announced', config.replicaAnnounced ? 1 : 0],
   ];
@@ -108,8 +111,7 @@ function downFields({ replication }: Node, now: number): readonly Field[] {
   return fields;
 }
 
-function haltFields({ replication }: Node): readonly Field[] {
-  const { halt } = replication.primaryLink;
+function haltFields(halt: ReplicationHalt | null): readonly Field[] {
   if (halt === null) return [];
   return [
     ['slave_halted_command', halt.command],

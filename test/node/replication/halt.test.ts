@@ -222,6 +222,8 @@ test('a replica that failed to apply a write cannot fail over until it resyncs, 
   afterFailure.primary!.health = 'failed';
   expect(ineligibility(afterFailure)?.why).toBe('replication-halted');
   expect(ineligibility({ ...afterFailure, halt: null })).toBeNull();
+  const info = Object.fromEntries(replicationFields(restarted));
+  expect(info).toMatchObject({ slave_halted_command: 'unknown', slave_priority: 0 });
 
   all.advance(6000);
   expect(savedText()).not.toContain('haltedOffset');
