@@ -151,6 +151,20 @@ test.each<Record<string, (n: number) => string[]>>([
   expect(await leakingKeys(programs)).toEqual(Object.keys(programs).sort());
 });
 
+test.each(['redis-8', 'valkey-9'])(
+  'hash fields with a TTL are no leak under %s, but the others are',
+  async (compat) => {
+    const { client, report } = await setUp({ compat });
+    const setExpiring = (key, field) => client.call('HSETEX', key, 'EX', 600, 'FIELDS', 1, field, 1);
+    const text = await report(async (n) => {
+      await client.hset('sessions', 'version', 1);
+      for (const key of ['sessions', 'mixed', `user:${n}`]) await setExpiring(key, n);
+      await client.hset('mixed', `kept${n}`, 1);
+    });
+    expect(text).toMatch(/found 1 leak.*\(mixed\): 12, 18, 24, 30/s);
+  },
+);
+
 test('a value of any type that has a limit is no leak', async () => {
   const leaking = await leakingKeys({
     capped: () => ['XADD K NOMKSTREAM MAXLEN ~ 10000 * a 1', 'XADD K maxlen ~ 10000 * a 1'],

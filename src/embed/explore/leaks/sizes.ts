@@ -8,6 +8,14 @@ export interface Size {
   readonly count: number;
 }
 
+interface Limits {
+  readonly isTrimmed: boolean;
+  /** True if any hash of the server has a field with a TTL. */
+  readonly hasFieldTtls: boolean;
+}
+
+export const NO_TTL = -1;
+
 const COUNT_COMMANDS: Readonly<Record<string, string>> = {
   ...LENGTH_COMMANDS,
   array: 'ARCOUNT',
@@ -15,8 +23,11 @@ const COUNT_COMMANDS: Readonly<Record<string, string>> = {
   vectorset: 'VCARD',
 };
 
-/** Returns null for a value of bounded size: a sketch, a top-k list, a t-digest, and the cases below. */
-export async function sizeOf(runner: CommandRunner, key: Buffer, isTrimmed: boolean): Promise<Size | null> {
+/**
+ * Returns null for a value of bounded size: a sketch, a top-k list, a t-digest, and the cases below. Returns 'expires'
+ * for a hash whose fields all have a TTL.
+ */
+export async function sizeOf(runner: CommandRunner, key: Buffer, limits: Limits): Promise<Size | 'expires' | null> {
   const ask = (command: string, ...args: number[]): Promise<Reply> => runner.execute([command, key, ...args]);
   const elements = (count: unknown): Size => ({ resource: 'elements', count: Number(count) });
   const type = bytesOf(await ask('TYPE'));
@@ -25,11 +36,19 @@ export async function sizeOf(runner: CommandRunner, key: Buffer, isTrimmed: bool
       const [head, length] = await Promise.all([ask('GETRANGE', 0, 3), ask('STRLEN')]);
       return bytesOf(head) === 'HYLL' ? null : { resource: 'bytes', count: Number(length) }; // a HyperLogLog
     }
+    case 'hash': {
+      if (!limits.hasFieldTtls) return elements(await ask('HLEN'));
+      const fields = listOf(await ask('HKEYS')) as readonly Buffer[];
+      if (fields.length === 0) return 'expires';
+      const ttls = listOf(await runner.execute(['HPTTL', key, 'FIELDS', fields.length, ...fields]));
+      const count = ttls.filter((ttl) => Number(ttl) === NO_TTL).length;
+      return count === 0 ? 'expires' : elements(count);
+    }
     case 'ReJSON-RL':
       return { resource: 'bytes', count: bytesOf(await ask('JSON.GET')).length };
     case 'stream': {
       // Trimming removes neither groups, nor their consumers, nor the entries that they have not acknowledged.
-      let count = isTrimmed ? 0 : Number(await ask('XLEN'));
+      let count = limits.isTrimmed ? 0 : Number(await ask('XLEN'));
       for (const group of listOf(await runner.execute(['XINFO', 'GROUPS', key])))
         count += 1 + fieldOf(group, 'consumers') + fieldOf(group, 'pending');
       return elements(count);

@@ -2,7 +2,7 @@
 import { keyCountsOf, parseInfo } from '../../../client/info.js';
 import { patternsOf } from '../../check/key-patterns.js';
 import { applicationClients, bytesOf, type CommandRunner, listOf } from '../../connection.js';
-import { sizeOf } from './sizes.js';
+import { NO_TTL, sizeOf } from './sizes.js';
 import type { TrimWatch } from './trims.js';
 
 export const RESOURCES = {
@@ -30,13 +30,15 @@ export function isPerKey(resource: Resource): boolean {
 }
 
 const SCAN_COUNT = 10_000;
-const NO_TTL = -1;
+/** The number of hashes with field TTLs, as INFO keyspace of Redis and of Valkey names it. */
+const FIELD_TTLS = /(subexpiry|keys_with_volatile_items)=[1-9]/;
 /** A worker can delete or replace a key between TYPE and the next command. */
 const KEY_CHANGED = /WRONGTYPE|no such key|not found|does not exist/;
 
 /** What the application holds at one moment. */
 export class Usage {
   readonly groups = new Map<string, Group>();
+  private hasFieldTtls = false;
 
   constructor(
     private readonly trims: TrimWatch,
@@ -54,7 +56,9 @@ export class Usage {
 
   /** Changes the selected database of `runner`. */
   async addServer(runner: CommandRunner): Promise<void> {
-    const info = parseInfo(bytesOf(await runner.execute(['INFO', 'replication', 'keyspace'])));
+    const text = bytesOf(await runner.execute(['INFO', 'replication', 'keyspace']));
+    const info = parseInfo(text);
+    this.hasFieldTtls = FIELD_TTLS.test(text);
     if (info.get('role') !== 'slave') for (const index of keyCountsOf(info).keys()) await this.addKeys(runner, index);
     await this.addChannels(runner, '');
     await this.addChannels(runner, 'SHARD');
@@ -81,11 +85,13 @@ export class Usage {
   private async addKey(runner: CommandRunner, database: number, key: Buffer): Promise<void> {
     const name = bytesOf(key);
     if (this.onlyKeys?.has(name) === false || Number(await runner.execute(['PTTL', key])) !== NO_TTL) return;
-    this.add('keys', name);
-    const size = await sizeOf(runner, key, this.trims.has(database, name)).catch((error: Error) => {
+    const limits = { isTrimmed: this.trims.has(database, name), hasFieldTtls: this.hasFieldTtls };
+    const size = await sizeOf(runner, key, limits).catch((error: Error) => {
       if (!KEY_CHANGED.test(error.message)) throw error;
       return null;
     });
+    if (size === 'expires') return;
+    this.add('keys', name);
     if (size !== null) this.add(size.resource, name, size.count, database);
   }
 
