@@ -3,6 +3,8 @@
  * prints only the message of a `UserError`, so it should say what to do. Any other error is a bug and is printed with
  * its stack.
  */
+import { readFileSync } from 'node:fs';
+import { fileText } from '../base/file-text.js';
 import { asFileError } from '../server/file-error.js';
 
 export class UserError extends Error {
@@ -16,6 +18,10 @@ export function withFile<T>(path: string, action: () => T): T {
   } catch (error) {
     throw new UserError(`Cannot open file ${path}: ${asFileError(error).message}`);
   }
+}
+
+export function readTextFile(path: string, options?: { fatal: boolean }): string {
+  return withFile(path, () => fileText(readFileSync(path), options));
 }
 
 /** Returns null in place of a `UserError`, for work that must go on without the result. */

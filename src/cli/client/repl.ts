@@ -1,4 +1,5 @@
 /** Reads the commands of `sextet cli` from a prompt or from a script on standard input. */
+import { encodingOf, withoutBom } from '../../base/file-text.js';
 import { splitArguments } from '../../base/quoting.js';
 import { commandNameOf } from '../../tools/client/client-session.js';
 import { labelOf } from '../../tools/net/client-host.js';
@@ -43,10 +44,8 @@ export async function runPrompt(runner: CommandRunner, editor: LineEditor): Prom
 export async function runScript(runner: CommandRunner, input: AsyncIterable<Buffer>): Promise<number> {
   let isFirst = true;
   for await (const line of linesOf(input)) {
-    if (isFirst && ['fffe', 'feff'].includes(line.toString('hex', 0, 2)))
-      throw new UserError('The input is encoded as UTF-16. Save it as UTF-8');
-    const hasBom = isFirst && line.toString('hex', 0, 3) === 'efbbbf';
-    const result = await runLine(runner, hasBom ? line.subarray(3) : line);
+    if (isFirst && encodingOf(line) !== 'UTF-8') throw new UserError('The input is encoded as UTF-16. Save it as UTF-8');
+    const result = await runLine(runner, isFirst ? withoutBom(line) : line);
     if (result !== 'done') return result === 'quit' ? 0 : 1;
     isFirst = false;
   }

@@ -54,7 +54,7 @@ export function hasRest(dir: ClusterDirectory): boolean {
 export function localRestOf(dir: ClusterDirectory): RestEndpoint | null {
   if (!hasRest(dir)) return null;
   const path = join(dir.path, ENV_FILE);
-  const env = parseEnv(configText(withFile(path, () => readFileSync(path)))) as NodeJS.Dict<string>;
+  const env = parseEnv(withFile(path, () => configText(readFileSync(path)))) as NodeJS.Dict<string>;
   const { UPSTASH_REDIS_REST_URL: url = '', UPSTASH_REDIS_REST_TOKEN: token, KV_REST_API_READ_ONLY_TOKEN: other } = env;
   const port = Number(/:(\d+)\/?$/.exec(url)?.[1]);
   if (port > 0 && port <= PORT_RANGE.max && token && other)

@@ -2,13 +2,11 @@
  * Reads sextet.toml. A key is an option without its dashes, and its value becomes the text that the option would have
  * on the command line. The options' own parsers then check it.
  */
-import { readFileSync } from 'node:fs';
 import { parse, TomlError } from '../../tools/toml.js';
 import { nearest } from '../../embed/names.js';
 import { mayRead } from '../../server/permissions.js';
 import { isMissing } from '../../tools/durable-files.js';
-import { configText } from '../../tools/up/redis-conf.js';
-import { withFile } from '../../tools/user-error.js';
+import { readTextFile } from '../../tools/user-error.js';
 import { DIR_OPTION } from '../common-options.js';
 import { isAddress } from '../endpoints.js';
 import { flagOf, type OptionSpec, UsageError } from '../subcommand.js';
@@ -30,7 +28,7 @@ const NAME = /^(?!(node|sentinel)-\d+$)[a-z][\w-]*$/i;
 /** Returns the text of the file in the working directory, or null if there is none. */
 export function readDeploymentFile(): string | null {
   if (!mayRead(FILE_NAME) || isMissing(FILE_NAME)) return null;
-  return configText(withFile(FILE_NAME, () => readFileSync(FILE_NAME)));
+  return readTextFile(FILE_NAME);
 }
 
 export class DeploymentFile {

@@ -1,13 +1,12 @@
 /** Writes the starting file of an exercise, and reads a student's answer. */
-import { readFileSync, statSync, writeFileSync } from 'node:fs';
+import { statSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { syncPath } from '../../tools/durable-files.js';
 import { asFileError } from '../../server/file-error.js';
 import { GROUND_RULES } from '../../sim/exercises/catalogue.js';
 import type { Exercise } from '../../sim/exercises/types.js';
 import { isCode } from '../../tools/up/cluster-directory.js';
-import { configText } from '../../tools/up/redis-conf.js';
-import { UserError, withFile } from '../../tools/user-error.js';
+import { readTextFile, UserError, withFile } from '../../tools/user-error.js';
 
 const MAX_ANSWER_BYTES = 100_000;
 
@@ -39,7 +38,7 @@ export function readAnswer(path: string): string {
   const stats = withFile(path, () => statSync(path));
   if (!stats.isFile()) throw new UserError(`${path} is not a regular file.`);
   if (stats.size > MAX_ANSWER_BYTES) throw new UserError(`${path} is larger than ${MAX_ANSWER_BYTES} bytes.`);
-  const text = configText(withFile(path, () => readFileSync(path)));
+  const text = readTextFile(path, { fatal: false }); // as Node.js reads a script
   if (text.startsWith('{\\rtf') || text.includes('\0'))
     throw new UserError(`${path} is not plain text. Save it from a code editor.`);
   return text;

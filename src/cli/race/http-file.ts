@@ -6,6 +6,8 @@
 import { readFileSync } from 'node:fs';
 import { METHODS } from 'node:http';
 import { dirname, resolve } from 'node:path';
+import { fileText } from '../../base/file-text.js';
+import { messageOf } from '../../base/host.js';
 import { asFileError } from '../../server/file-error.js';
 import { UsageError } from '../subcommand.js';
 import { capturesOf } from './http-handler.js';
@@ -78,13 +80,12 @@ function readBytes(path: string): Buffer {
   }
 }
 
-export function readText(path: string, options = { fatal: true }): string {
+export function readText(path: string, options?: { fatal: boolean }): string {
   const bytes = readBytes(path);
-  const encoding = { fffe: 'utf-16le', feff: 'utf-16be' }[bytes.toString('hex', 0, 2)] ?? 'utf-8';
   try {
-    return new TextDecoder(encoding, options).decode(bytes);
-  } catch {
-    throw new UsageError(`${path} has an unknown encoding. Save it as UTF-8`);
+    return fileText(bytes, options);
+  } catch (error) {
+    throw errorAt({ place: path }, messageOf(error));
   }
 }
 

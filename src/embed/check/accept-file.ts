@@ -1,13 +1,13 @@
 /** A file of accepted findings: one rule per line. Blank lines and lines that start with `#` are ignored. */
 import { readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
-import { textOf } from '../../node/config/file/text.js';
+import { fileText } from '../../base/file-text.js';
 import { invalidOption } from '../validate.js';
 import { parseAcceptRule } from './accept-rule.js';
 
 export function readAcceptText(path: string): string {
   try {
-    return Buffer.from(textOf(readFileSync(path)), 'latin1').toString();
+    return fileText(readFileSync(path), { fatal: false });
   } catch (error) {
     const { code, message } = error as NodeJS.ErrnoException;
     const reason = code === 'ENOENT' ? 'the file does not exist' : message;
@@ -16,7 +16,7 @@ export function readAcceptText(path: string): string {
 }
 
 export function readAcceptFile(path: string): string[] {
-  const lines = readAcceptText(path).split('\n');
+  const lines = readAcceptText(path).split(/\r\n?|\n/);
   return lines.flatMap((line, i) => {
     const rule = line.trim();
     const refusal = (reason: string): Error => invalidOption(`${path}, line ${i + 1}: ${reason}`);

@@ -9,6 +9,7 @@
  * Command-line options are appended to the file as lines, so their errors also have line numbers. Loading stops at the
  * first error. The error report matches Redis, followed by a hint if the cause can be guessed.
  */
+import { messageOf } from '../../base/host.js';
 import type { Profile } from '../../base/profiles.js';
 import { settingsOf } from '../../base/services/table.js';
 import { byteString, decodeText } from '../../base/text.js';
@@ -105,7 +106,9 @@ export class ConfigLoader {
     }
     if (withStandardInput) {
       this.notes.push('Reading config from stdin');
-      text += textOf(this.env.standardInput());
+      const read = decode('-', this.env.standardInput());
+      if (typeof read !== 'string') return read;
+      text += read;
     }
     return this.loadText(options === null ? text : `${text}\n${options}`);
   }
@@ -115,13 +118,9 @@ export class ConfigLoader {
     let text = '';
     for (const found of isPattern ? this.env.matching(path) : [path]) {
       const read = this.env.read(found);
-      if (!read.ok)
-        return {
-          ok: false,
-          stderr: '',
-          log: byteString(`Fatal error, can't open config file '${found}': ${read.error}`),
-        };
-      text += textOf(read.bytes);
+      const part = read.ok ? decode(found, read.bytes) : cannotOpen(found, read.error);
+      if (typeof part !== 'string') return part;
+      text += part;
     }
     return text;
   }
@@ -271,4 +270,16 @@ function keep(list: (readonly string[])[], args: readonly string[]): null {
 export function fatal(text: string, { server, version }: Profile): LoadFailure {
   const product = server === 'valkey' ? 'Version' : 'Redis';
   return { ok: false, stderr: `\n*** FATAL CONFIG FILE ERROR (${product} ${version}) ***\n${text}\n`, log: '' };
+}
+
+function decode(path: string, bytes: Uint8Array): string | LoadFailure {
+  try {
+    return textOf(bytes);
+  } catch (error) {
+    return cannotOpen(path, messageOf(error));
+  }
+}
+
+function cannotOpen(path: string, reason: string): LoadFailure {
+  return { ok: false, stderr: '', log: byteString(`Fatal error, can't open config file '${path}': ${reason}`) };
 }

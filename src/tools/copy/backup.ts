@@ -4,7 +4,7 @@
  * The manifest is written last and atomically, so a directory without one is an interrupted backup.
  */
 import { createHash } from 'node:crypto';
-import { createReadStream, existsSync, readdirSync, readFileSync } from 'node:fs';
+import { createReadStream, existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { makeDirectory, writeChunks, writeFiles } from '../durable-files.js';
 import { viewOf } from '../../base/bytes.js';
@@ -13,8 +13,7 @@ import { encodeAuxRecords } from '../../persistence/module-aux.js';
 import { OPCODE } from '../../persistence/rdb-layout.js';
 import { asFileError } from '../../server/file-error.js';
 import { DEV_LOCK_FILE } from '../up/cluster-directory.js';
-import { configText } from '../up/redis-conf.js';
-import { UserError, withFile } from '../user-error.js';
+import { readTextFile, UserError, withFile } from '../user-error.js';
 import { countKeys, totalKeys } from '../net/databases.js';
 import { type Deployment, describeLocation } from '../net/deployment.js';
 import { NO_DEFINITIONS, readAuxRecords } from './definitions.js';
@@ -196,7 +195,7 @@ function readManifest(directory: string): Manifest {
   }
   if (!existsSync(path))
     throw new UserError(`${directory} has no ${MANIFEST}: it is not a backup, or the backup was interrupted.`);
-  const text = configText(withFile(path, () => readFileSync(path)));
+  const text = readTextFile(path);
   const isFile = (file: BackupFile): boolean =>
     /^[\w-][\w.-]*$/.test(file.name) && typeof file.sha256 === 'string' && file.keys >= 0;
   try {

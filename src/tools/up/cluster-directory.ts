@@ -472,7 +472,7 @@ export class ClusterDirectory {
 }
 
 function readText(path: string): string {
-  return configText(withFile(path, () => readFileSync(path)));
+  return withFile(path, () => configText(readFileSync(path)));
 }
 
 function hashOf(path: string): string {

@@ -50,7 +50,7 @@ export function inQuotes(value: string): string {
   return `"${value.replaceAll(/["\\]/g, (char) => `\\${char}`)}"`;
 }
 
-/** Decodes a configuration file, whichever encoding the editor saved it in. */
+/** Decodes a file as the server reads it. Throws a FileError if the server would refuse its encoding. */
 export function configText(bytes: Uint8Array): string {
   return Buffer.from(textOf(bytes), 'latin1').toString('utf8');
 }

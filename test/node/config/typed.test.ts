@@ -34,14 +34,24 @@ describe('the encoding and line endings do not change the configuration', () => 
     ['CR line endings',                PLAIN.replaceAll('\n', '\r')],
     ['UTF-16',                         utf16(`\ufeff${PLAIN}`)],
     ['UTF-16BE',                       utf16(`\ufeff${PLAIN}`).swap16()],
-    ['UTF-16 without a BOM',           utf16(PLAIN)],
-    ['UTF-16BE without a BOM',         utf16(PLAIN).swap16()],
-    ['truncated UTF-16 with CRLF', Buffer.concat([utf16(PLAIN.replaceAll('\n', '\r\n')), Buffer.of(0x0a)])],
   ])('%s', (_, file) => {
     const { config, notes } = opened(file);
     expect(config.show(['*'])).toEqual(opened(PLAIN).config.show(['*']));
     expect([config.maxmemory, config.requirepass, notes]).toEqual([5_242_880, 's\xc3\xa9cret', []]);
   });
+});
+
+test.each([
+  ['UTF-16 without a BOM', utf16(PLAIN), 'has zero bytes like UTF-16 without a BOM'],
+  ['UTF-16BE without a BOM', utf16(PLAIN).swap16(), 'has zero bytes like UTF-16 without a BOM'],
+  ['truncated UTF-16', utf16(`\ufeff${PLAIN}`).subarray(0, -1), 'is not valid UTF-16LE'],
+])('%s is refused with the cause', (_, file, cause) => {
+  const log = `Fatal error, can't open config file '/r.conf': The text ${cause}. Save the file as UTF-8`;
+  expect(started(file)).toMatchObject({ ok: false, log });
+});
+
+test.each(['', '\xef\xbb\xbf'])('a byte that is not UTF-8 is kept, after the prefix %j', (bom) => {
+  expect(opened(Buffer.from(`${bom}requirepass s\xe9cret\n`, 'latin1')).config.requirepass).toBe('s\xe9cret');
 });
 
 describe('Unicode look-alike characters in the configuration file', () => {

@@ -1,11 +1,10 @@
 /** Reads and validates a configuration file of redis-shake 4. */
-import { existsSync, readFileSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { isAbsolute, join } from 'node:path';
 import { parse, TomlError } from '../../toml.js';
 import { formatAddress, parseServerAddress } from '../../../client/address.js';
-import { configText } from '../../up/redis-conf.js';
 import { tlsOf } from '../../tls/secure.js';
-import { UserError, withFile } from '../../user-error.js';
+import { readTextFile, UserError } from '../../user-error.js';
 import type { Location } from '../../net/deployment.js';
 import { expandVariables } from './variables.js';
 
@@ -61,7 +60,7 @@ export type ShakeConfig = typeof DEFAULTS & {
 };
 
 export function readShakeConfig(path: string, environment: NodeJS.ProcessEnv): ShakeConfig {
-  const text = configText(withFile(path, () => readFileSync(path)));
+  const text = readTextFile(path);
   try {
     return withResolvedPaths(shakeConfigOf(expandVariables(text, environment)));
   } catch (error) {
