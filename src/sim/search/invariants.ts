@@ -78,6 +78,7 @@ function localHits(search: Search, index: string, query: string): string {
     args,
     resp: 2,
     statistics: null,
+    listsKeys: false,
     profile: null,
     settings: {},
   };

@@ -8,7 +8,6 @@ import { textQuery } from '../hybrid/queries.js';
 import { statisticsOf } from './hits.js';
 import { collect, collectStatistics } from './parts.js';
 import type { Coordinator, Part } from './questions.js';
-import { asText } from './tables.js';
 
 export function* hybridEverywhere(coordinator: Coordinator, args: string[]): Asking<WriteReply> {
   const { search, session } = coordinator;
@@ -25,11 +24,9 @@ const STATISTICS: Part<Statistics> = {
 
 const CANDIDATES: Part<CandidateTable> = {
   name: 'hybrid-candidates',
-  run({ search, args, scope, listsKeys }) {
+  run({ search, args, scope }) {
     const plan = parseHybrid(search, args);
-    const table = findCandidates(search, search.open(args[1]), plan, scope(plan.query));
-    if (listsKeys !== undefined) return table;
-    return { ...table, candidates: table.candidates.map((each) => ({ ...each, values: each.values.map(asText) })) };
+    return findCandidates(search, search.open(args[1]), plan, scope(plan.query));
   },
 };
 

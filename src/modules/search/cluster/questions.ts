@@ -15,8 +15,8 @@ export interface PartQuestion {
   readonly statistics: Statistics | null;
   /** The documents whose fields the coordinator needs. Default: all. */
   readonly keys?: readonly string[] | undefined;
-  /** Asks for the keys of the matches instead of their values. A coordinator of an earlier release omits it. */
-  readonly listsKeys?: boolean;
+  /** Asks for the keys of the matches instead of their values. */
+  readonly listsKeys: boolean;
   readonly profile: 'full' | 'limited' | null;
   /** Whether the report has the layout of Search 8. */
   readonly isNewerProfile?: boolean | undefined;
@@ -30,8 +30,8 @@ export interface CursorQuestion {
   readonly args: readonly string[];
   readonly resp: number;
   readonly owner: string;
-  /** The documents that the holder has asked for, or null at first. A node of an earlier release omits it. */
-  readonly loaded?: { readonly position: number; readonly keyCount: number; readonly tables: readonly Table[] } | null;
+  /** The documents that the holder has asked for, or null at first. */
+  readonly loaded: { readonly position: number; readonly keyCount: number; readonly tables: readonly Table[] } | null;
 }
 
 export type Question =
@@ -50,7 +50,7 @@ export interface PartContext {
   readonly args: string[];
   readonly resp: number;
   readonly keys?: PartQuestion['keys'];
-  readonly listsKeys?: boolean | undefined;
+  readonly listsKeys: boolean;
   scope(options?: { readonly timeoutMs: number | null }): Scope;
 }
 

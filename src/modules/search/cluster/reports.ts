@@ -100,25 +100,25 @@ export function* profileEverywhere(coordinator: Coordinator, args: string[]): As
   const fields = { 'Total profile time': time, Shards: { map: reports.flat() } };
   const older =
     session.resp === 3 ? record(fields) : Object.entries(fields).map(([name, value]) => [simple(name), value]);
-  const newer = record({
-    Shards: reports.map(([node, report]) => ({ map: [simple('Shard ID'), node, ...membersOf(report)] })),
-    Coordinator: record({
-      'Total profile time': search.setting('search-_print-profile-clock') ? time : undefined,
-      Warning: [simple('None')],
-    }),
-  });
+  const newer = (): ReplyValue =>
+    record({
+      Shards: reports.map(([node, report]) => ({ map: [simple('Shard ID'), node, ...membersOf(report)] })),
+      Coordinator: record({
+        'Total profile time': search.setting('search-_print-profile-clock') ? time : undefined,
+        Warning: [simple('None')],
+      }),
+    });
   return (reply) =>
     replyProfile(
       reply,
       request,
       () => write(reply),
-      () => (isNewer ? newer : older),
+      () => (isNewer ? newer() : older),
     );
 }
 
-/** The report of a shard of an earlier release may be a list. */
-const membersOf = (report: ReplyValue): readonly ReplyValue[] =>
-  Array.isArray(report) ? [simple('Profile'), report] : (report as { map: ReplyValue[] }).map;
+/** Under Search 8 a shard's report is a map. */
+const membersOf = (report: ReplyValue): readonly ReplyValue[] => (report as { map: ReplyValue[] }).map;
 
 const viewOf = ({ search, args, scope }: PartContext): IndexView =>
   new IndexView(search, search.open(args[1], 'Unknown Index name'), scope());

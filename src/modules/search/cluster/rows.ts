@@ -7,7 +7,7 @@ import { UNDEFINED_DISTANCE } from '../../vectors/vector-store.js';
 import type { Source } from '../aggregate/columns.js';
 import type { Aggregation } from '../aggregate/steps.js';
 import { UnreadKeys } from '../aggregate/unread.js';
-import { checkArity, fail } from '../arguments.js';
+import { checkArity } from '../arguments.js';
 import { replyAggregate } from '../commands/aggregate.js';
 import {
   type AggregatePlan,
@@ -27,7 +27,7 @@ import { INTERNAL_SESSION } from './catalog-copy.js';
 import { knnOf, statisticsOf } from './hits.js';
 import { collect, collectStatistics } from './parts.js';
 import type { Coordinator, CursorQuestion, Part, PartContext, PartQuestion } from './questions.js';
-import { asText, MergedRows, type Table } from './tables.js';
+import { MergedRows, type Table } from './tables.js';
 
 type Readers = Map<string, () => Value | undefined>;
 
@@ -42,16 +42,13 @@ export function* aggregateEverywhere(coordinator: Coordinator, args: string[]): 
   const plan = parseAggregate(search, args);
   const { addScores, usesTerms } = plan.aggregation;
   const statistics = addScores || usesTerms ? yield* collectStatistics(coordinator, STATISTICS, args) : null;
-  let tables = yield* collect(coordinator, ROWS, args, statistics, undefined, mayStream(plan));
+  const tables = yield* collect(coordinator, ROWS, args, statistics, undefined, mayStream(plan));
   const [{ definition }] = tables;
   checkFormat(plan, definition, session.resp);
-  const listing = tables.filter(({ columns }) => columns.includes('key'));
-  if (listing.length === tables.length) return yield* streamEverywhere(coordinator, plan, args, tables);
-  // A shard of an earlier release has sent its values.
-  if (listing.length > 0) tables = yield* collect(coordinator, ROWS, args, statistics);
+  if (tables[0].columns.includes('key')) return yield* streamEverywhere(coordinator, plan, args, tables);
   const { budget } = search.scopeOf(session, plan.query);
   const result = createPipeline(search, definition, plan, new MergedRows(tables, budget), budget).run();
-  plan.query.warnings = new Set(tables.flatMap(({ warnings }) => warnings ?? []));
+  plan.query.warnings = new Set(tables.flatMap(({ warnings }) => warnings));
   return (reply) => replyAggregate(search, definition.name, plan, result, reply, session);
 }
 
@@ -105,20 +102,16 @@ export function answerCursor(search: Search, { args, resp, owner, loaded }: Curs
     // Another client may have read the cursor meanwhile.
     if (loaded && loaded.position === cursor.unread?.keys.position) {
       const { tables, keyCount } = loaded;
-      if (!tables.every(({ columns }) => columns.includes('place'))) fail(NEEDS_UPGRADE);
       const { budget } = search.scopeOf(INTERNAL_SESSION, cursor.unread.plan.query);
       addRows(search, open, keyCount, new MergedRows(tables, budget), tables[0].definition, budget);
     }
     const keys = wantedKeys(cursor);
     if (keys === null) return writePage(search, id, cursor, reply);
-    if (loaded === undefined) fail(NEEDS_UPGRADE);
     const unread = cursor.unread!;
     wanted = { args: unread.args, settings: unread.settings, position: unread.keys.position, keys };
   });
   return wanted ?? bytes;
 }
-
-const NEEDS_UPGRADE = 'ERR A node of an earlier release cannot serve this cursor. Open it again.';
 
 const STATISTICS: Part<Statistics> = {
   name: 'aggregate-statistics',
@@ -165,7 +158,7 @@ const ROWS: Part<Table> = {
       for (const read of readers.values()) {
         const value = read();
         scope.budget.allocate(sizeOf(value));
-        values.push(listsKeys === undefined ? asText(value) : value);
+        values.push(value);
       }
     const k = knn?.k ?? Number.POSITIVE_INFINITY;
     return {

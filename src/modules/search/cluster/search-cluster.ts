@@ -154,8 +154,7 @@ export class SearchCluster {
 
   private answerPart(question: PartQuestion, scope: ShardScope): unknown {
     const { search } = this;
-    // The coordinators of earlier releases lack this setting, and do not ask again.
-    search.command = { args: question.args, mayWait: 'search-max-build-wait' in question.settings };
+    search.command = { args: question.args, mayWait: true };
     try {
       return answerPart(search, PARTS.find(({ name }) => name === question.part)!, question, scope);
     } finally {

@@ -28,13 +28,9 @@ export function* synchronize(cluster: Asker<Question>): Asking<RefusedItem[]> {
     for (const item of items) holders.set(item, node);
     for (const state of yield* cluster.ask<ItemState[]>(node, { kind: 'states', items })) states.set(state.item, state);
   }
-  // A node of an earlier release answers with nothing.
-  const errors = yield* cluster.askAll<Map<string, string> | undefined>(
-    { kind: 'adopt', states: [...states.values()] },
-    'writes',
-  );
+  const errors = yield* cluster.askAll<Map<string, string>>({ kind: 'adopt', states: [...states.values()] }, 'writes');
   return errors.flatMap(({ value }) =>
-    [...(value ?? [])].map(([item, error]) => ({ ...states.get(item)!, holder: holders.get(item)!, error })),
+    [...value].map(([item, error]) => ({ ...states.get(item)!, holder: holders.get(item)!, error })),
   );
 }
 

@@ -2,7 +2,7 @@
 import type { Source } from '../aggregate/columns.js';
 import type { FieldReader, FieldValue } from '../execution/row-source.js';
 import type { Budget } from '../execution/scope.js';
-import { isJson, isList, type Value } from '../expression/value.js';
+import type { Value } from '../expression/value.js';
 import type { IndexDefinition } from '../schema/definition.js';
 
 /** The matches of one shard, ordered by `distance` and then by `tie`, or by their `place` among the requested keys. */
@@ -14,12 +14,7 @@ export interface Table {
   readonly columns: readonly string[];
   /** Row after row. */
   readonly values: readonly (Value | undefined)[];
-  readonly warnings?: readonly string[];
-}
-
-/** A coordinator of an earlier release knows the matches of a JSONPath only as text. */
-export function asText(value: Value | undefined): Value | undefined {
-  return isJson(value) ? value.json : isList(value) ? (value.map(asText) as Value[]) : value;
+  readonly warnings: readonly string[];
 }
 
 interface Position {

@@ -152,8 +152,7 @@ function setOption(context: ModuleContext, name: string, text: string | undefine
     return;
   }
   const [directive] = setting;
-  // RediSearch lets FT.CONFIG change GCSCANSIZE, and earlier releases accepted the current MULTI_TEXT_SLOP.
-  if (name === 'MULTI_TEXT_SLOP' && text === context.settingText(directive)) return;
+  // RediSearch lets FT.CONFIG change GCSCANSIZE.
   if (STARTUP_SETTINGS.includes(directive) && name !== 'GCSCANSIZE') fail(NOT_MODIFIABLE);
   const value = directiveValue(directive, text ?? fail(MISSING_ARGUMENT));
   checkValue(name, setting, value);

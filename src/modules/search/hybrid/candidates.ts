@@ -23,8 +23,7 @@ export interface CandidateTable {
   /** The names of each candidate's `values`. */
   readonly columns: readonly string[];
   readonly candidates: readonly Candidate[];
-  /** A shard of an earlier release sends none. */
-  readonly warnings?: readonly string[];
+  readonly warnings: readonly string[];
 }
 
 const CANDIDATE_BYTES = 400;

@@ -40,7 +40,7 @@ export class HybridQuery {
     const { search, plan } = this;
     const [{ definition, metric, columns }] = tables;
     const candidates = tables.flatMap((table) => table.candidates);
-    const warnings = [...new Set(tables.flatMap((table) => table.warnings ?? []))].sort().map(simple);
+    const warnings = [...new Set(tables.flatMap((table) => table.warnings))].sort().map(simple);
     search.usage.expansionWarnings += Math.min(1, warnings.length);
     const { all, text, vector } = fuse(plan, metric, candidates, budget);
     search.profiler?.stage('Hybrid Merger', all.length);
