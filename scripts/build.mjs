@@ -21,16 +21,7 @@
  * Files are written under a temporary name and then renamed, so concurrent builds never see a partial file.
  */
 import { createHash } from 'node:crypto';
-import {
-  copyFileSync,
-  existsSync,
-  mkdirSync,
-  readdirSync,
-  readFileSync,
-  renameSync,
-  rmSync,
-  writeFileSync,
-} from 'node:fs';
+import { copyFileSync, existsSync, mkdirSync, readdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { howToBuild } from '../bin/run-bundle.js';
@@ -159,8 +150,6 @@ function buildStarters() {
 
 async function buildAll(esbuild) {
   for (const dir of [join(DIST, 'modules'), LIB]) mkdirSync(dir, { recursive: true });
-  // Earlier builds left code caches here, which must not be packed.
-  for (const file of readdirSync(DIST)) if (file.endsWith('.cache')) rmSync(join(DIST, file), { force: true });
   for (const [name, text] of Object.entries(await compileLib(esbuild, ROOT)))
     writeAtomically(join(LIB, name), (tempPath) => writeFileSync(tempPath, text));
   await buildLoader(esbuild);

@@ -46,12 +46,10 @@ function readOptions() {
     if (items.some((item) => !known.includes(item))) exitWithUsageError(`--${name} takes some of ${known.join(', ')}`);
     return items;
   };
-  // Scripts for earlier versions pass `--skip hunt`, which is now the default.
-  const [skipped, targets] = [list('skip', [...CHECKS, 'hunt', 'site']), list('upload', Object.keys(ADDRESS_OPTIONS))];
+  const [skipped, targets] = [list('skip', [...CHECKS, 'site']), list('upload', Object.keys(ADDRESS_OPTIONS))];
   if (skipped.includes('tests') && !skipped.includes('suites')) skipped.push('suites');
   if (values.minutes !== undefined && !/^[1-9]\d{0,4}$/.test(values.minutes))
     exitWithUsageError('--minutes must be a whole number from 1 to 99999');
-  if (values.minutes !== undefined && skipped.includes('hunt')) exitWithUsageError('--minutes needs the hunt');
   checkJobs(values.jobs);
   if (values.jobs !== undefined && skipped.includes('suites')) exitWithUsageError('--jobs needs the suites');
   for (const [target, name] of Object.entries(ADDRESS_OPTIONS)) {
@@ -63,7 +61,7 @@ function readOptions() {
     if (targets.includes(target) && !isLocal && skipped.some((step) => CHECKS.includes(step)))
       exitWithUsageError(`Without tests or suites, --upload ${target} needs a --${name} on this machine`);
   }
-  return { ...values, skipped: skipped.filter((step) => step !== 'hunt'), targets };
+  return { ...values, skipped, targets };
 }
 
 /** Returns the commit. */

@@ -148,7 +148,7 @@ describe.skipIf(process.platform === 'win32')('the check of the tools', () => {
 });
 
 describe('an upload of an earlier build', () => {
-  const UPLOAD = ['--skip', 'tests,hunt', '--upload', 'npm', '--registry', 'http://127.0.0.1:1/'];
+  const UPLOAD = ['--skip', 'tests', '--upload', 'npm', '--registry', 'http://127.0.0.1:1/'];
 
   function built() {
     const repo = repository();

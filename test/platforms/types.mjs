@@ -10,7 +10,7 @@ import { buildIfMissing, installLibrary } from './npm-cache.mjs';
 buildIfMissing();
 const attw = join(installLibrary('@arethetypeswrong/cli', '0.18.5'), 'dist', 'index.js');
 const { exports } = JSON.parse(readFileSync(join(PROJECT, 'package.json'), 'utf8'));
-/** The other exports are the paths of files, which keep the imports of earlier releases working. */
+/** The other exports are package.json and the programs. */
 const modules = Object.keys(exports).filter((name) => /^\.(\/[a-z-]+)?$/.test(name));
 
 const cwd = mkdtempSync(join(tmpdir(), 'sextet-types-'));

@@ -44,7 +44,8 @@ export async function runPrompt(runner: CommandRunner, editor: LineEditor): Prom
 export async function runScript(runner: CommandRunner, input: AsyncIterable<Buffer>): Promise<number> {
   let isFirst = true;
   for await (const line of linesOf(input)) {
-    if (isFirst && encodingOf(line) !== 'UTF-8') throw new UserError('The input is encoded as UTF-16. Save it as UTF-8');
+    if (isFirst && encodingOf(line) !== 'UTF-8')
+      throw new UserError('The input is encoded as UTF-16. Save it as UTF-8');
     const result = await runLine(runner, isFirst ? withoutBom(line) : line);
     if (result !== 'done') return result === 'quit' ? 0 : 1;
     isFirst = false;

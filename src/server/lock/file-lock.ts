@@ -26,7 +26,8 @@ export function takeLock(path: string): boolean {
   if (process.platform === 'win32') return lockOnWindows(path);
   const outcome = LOCKED_BY_OPEN.has(process.platform) ? lockByOpening(path) : lockByChild(path);
   if (outcome === 'unknown here') return takeOwnerFile(path);
-  return outcome === 'taken' && !hasLivingOwner(path); // older sextet versions lock with owner files
+  // A process that cannot run `flock`, as under Node's permission model, may hold an owner file.
+  return outcome === 'taken' && !hasLivingOwner(path);
 }
 
 /** True if another process holds the lock. An owner file does not count, because a copy of the directory has it too. */

@@ -121,33 +121,18 @@ test.skipIf(process.platform === 'win32')('the installed redis-cli shim finds it
   expect(run(parentDir, join(parentDir, 'redis-cli'), '-v')).toMatchObject({ code: 0, out: 'redis-cli 7.0.15\n' });
 });
 
-test('sextet/lib/index.cjs resolves to the main entry point', () => {
-  const same = "console.log(require('sextet/lib/index.cjs') === require('sextet'))";
-  expect(run(join(installed, '..', '..'), process.execPath, '-e', same).out).toBe('true\n');
-});
-
-test('every path that an earlier release exported still resolves, and other files are private', () => {
-  const released = readFileSync(join(import.meta.dirname, 'released-paths.txt'), 'utf8').match(/^sextet.*/gm);
-  const paths = [...released, 'sextet/lib/private.cjs'];
+test('the documented entry points, package.json and the programs are exported, and nothing else', () => {
+  const documented = new Set(readApi().flatMap(({ names }) => names));
+  const { exports } = JSON.parse(readFileSync(join(installed, 'package.json'), 'utf8'));
+  const entries = Object.keys(exports).map((key) => `sextet${key.slice(1)}`);
+  expect(entries.sort()).toEqual([...documented, 'sextet/package.json', 'sextet/bin/*'].sort());
+  const paths = [...documented, 'sextet/bin/sextet.js', 'sextet/lib/sextet.cjs'];
   const script = `for (const path of ${JSON.stringify(paths)})
     try { require.resolve(path); } catch ({ code }) { console.log(path, code); }`;
   writeFileSync(join(installed, '..', '..', 'paths.cjs'), script);
   expect(run(join(installed, '..', '..'), process.execPath, 'paths.cjs').out).toBe(
-    'sextet/lib/private.cjs ERR_PACKAGE_PATH_NOT_EXPORTED\n',
+    'sextet/lib/sextet.cjs ERR_PACKAGE_PATH_NOT_EXPORTED\n',
   );
-});
-
-test('`exports` has the nine documented entry points, and otherwise only paths of earlier releases', () => {
-  const documented = new Set(readApi().flatMap(({ names }) => names));
-  const released = readFileSync(join(import.meta.dirname, 'released-paths.txt'), 'utf8').match(/^sextet.*/gm);
-  const { exports } = JSON.parse(readFileSync(join(installed, 'package.json'), 'utf8'));
-  const entries = Object.keys(exports).map((key) => `sextet${key.slice(1)}`);
-  // The bill of materials, and patterns that stand for released paths. Add nothing here either.
-  const others = ['bin/*', 'docs/*', 'dist/lab/*', 'dist/sbom.cdx.json', 'lib/*.d.cts', 'lib/*.d.mts'];
-  expect(documented.size).toBe(9);
-  expect(entries).toEqual(expect.arrayContaining([...documented]));
-  const rest = entries.filter((entry) => !documented.has(entry) && !released.includes(entry));
-  expect(rest).toEqual(others.map((path) => `sextet/${path}`));
 });
 
 test.each(['sextet', 'sextet/node-test'])(
