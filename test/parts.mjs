@@ -449,7 +449,6 @@ export const PARTS = [
     long: [],
   }),
   part('platform-ioredis', 'sextet/ioredis with ioredis 4, 5 and 6 (downloads them)', 'test/platforms/ioredis.mjs'),
-  part('platform-newest-node', 'smoke test with the newest Node', 'test/platforms/smoke.mjs newest-node'),
   part('python-lint', 'ruff on all Python files, and mypy on the package', js('pytest/lint.mjs'), { ci: [''] }),
   part('release', 'a release to registries on loopback, and installs by name', ts('release/run.mjs'), {
     release: [''],
@@ -489,7 +488,4 @@ export const PARTS = [
   }),
   part('modules-search-storage', 'search indexes move to and from RediSearch', js('modules/search-storage.mjs')),
   part('search-suites', "redis-py's and RedisVL's tests of Search (downloads them)", js('search/suites/run.mjs')),
-  part('search-frameworks', 'Redis OM, LangChain.js and LangGraph (downloads them)', js('examples/run.mjs'), {
-    long: ['--only search'],
-  }),
 ];

@@ -3,9 +3,8 @@
  *
  *   node test/platforms/smoke.mjs wine [VERSION]                     Node for Windows under Wine. Default: this major
  *   node test/platforms/smoke.mjs runtimes [--quick] [NAME@RANGE …]  Default: all of `RUNTIMES`
- *   node test/platforms/smoke.mjs newest-node [--quick] [VERSION]    the same as `runtimes node@latest`
  *
- * All need Linux on x64. The runtimes come from npm and are kept in `.cache/platforms`, with the Wine prefix.
+ * Both need Linux on x64. The runtimes come from npm and are kept in `.cache/platforms`, with the Wine prefix.
  */
 import { spawnSync } from 'node:child_process';
 import { closeSync, openSync, readFileSync } from 'node:fs';
@@ -73,11 +72,9 @@ function runWine(range = process.versions.node.split('.')[0]) {
 }
 
 const [platform, ...args] = process.argv.slice(2);
-const runNewestNode = (...words) =>
-  runRuntimes(...words.filter(isFlag), `node@${words.find((word) => !isFlag(word)) ?? 'latest'}`);
-const run = { wine: runWine, runtimes: runRuntimes, 'newest-node': runNewestNode }[platform];
+const run = { wine: runWine, runtimes: runRuntimes }[platform];
 if (run === undefined) {
-  console.error('Usage: node test/platforms/smoke.mjs wine|runtimes|newest-node [VERSION]');
+  console.error('Usage: node test/platforms/smoke.mjs wine|runtimes [VERSION]');
   process.exit(2);
 }
 buildIfMissing();
