@@ -39,6 +39,17 @@ async function open(fragment) {
 
 const textOf = (page, selector) => page.evaluate((css) => document.querySelector(css)?.innerText ?? '', selector);
 
+/** Clicks the first button of the story that matches, if there is one, and returns its label. */
+function clickInStory(page, pattern) {
+  const click = (buttons, source) => {
+    const button = buttons.find(({ innerText }) => new RegExp(source).test(innerText));
+    const label = button?.innerText;
+    button?.click();
+    return label;
+  };
+  return page.$$eval('.story button', click, pattern.source);
+}
+
 async function pressWithControl(page, key) {
   await page.keyboard.down('Control');
   await page.keyboard.press(key);
@@ -51,12 +62,9 @@ await checks.check('a lesson plays to its question, and its solution is correct'
   const page = await open('#lesson=election');
   await page.waitForSelector('.node');
   await page.keyboard.type('++++++');
-  await until(async () => {
-    await page.$$eval('.story button', (all) =>
-      all.find((one) => /Continue|Hint|Show me/.test(one.innerText))?.click(),
-    );
-    return /\bCorrect\b/.test(await textOf(page, '.story'));
-  }, WAIT);
+  // Each click on "Show me" starts the attempt again, so the clicks must end with the first.
+  await until(async () => (await clickInStory(page, /Continue|Hint|Show me/)) === 'Show me', WAIT);
+  await until(async () => /\bCorrect\b/.test(await textOf(page, '.story')), WAIT);
 });
 
 await checks.check('an exercise locates errors, passes a right answer and keeps it', async () => {
