@@ -45,10 +45,20 @@ describe('a failover', () => {
   });
 
   test('logs a transition of several nodes once', () => {
-    const stops = merged(marks)
+    const stops = merged(marks, { time: true })
       .map((mark) => sentenceOf(mark))
       .filter((text) => text.includes('serving:'));
     expect(stops).toEqual([expect.stringMatching(/^7002, 7003, 7004, 7005, 7006 stop serving: /)]);
+  });
+
+  test('does not date an event of a live cluster back to that of another node', () => {
+    const turns = [0, 0, 250].map(
+      (atMs, i) => ({ atMs, kind: 'turn', who: `700${i}`, text: 'starts serving' }) as const,
+    );
+    expect(merged(turns, { time: false }).map((mark) => `${mark.atMs} ${sentenceOf(mark)}`)).toEqual([
+      '0 7000, 7001 start serving',
+      '250 7002 starts serving',
+    ]);
   });
 });
 

@@ -54,6 +54,7 @@ describe.skipIf(browserPath === undefined)('the live page in a browser', () => {
     const pagePort = ['--page-port', String(await freePort())];
     await page.goto(await story.startLab(...pagePort));
     await agrees(story, viewer, 'ok');
+    expect(await viewer.takeHistory()).not.toContain('Starting the nodes');
 
     for (const step of [failover, loseMajority, grow, removeSeed, stall]) await step(story, viewer);
     await restart(story, viewer, async () => {

@@ -31,7 +31,8 @@ function Entries({ lab, marks, hasLog }: { lab: Lab; marks: readonly Mark[]; has
   // Hide the entry "a command is entered on …" if the next entry shows the command itself.
   const isPreface = (at: number): boolean =>
     lab.backend.capabilities.time && marks[at]?.kind === 'deed' && marks[at + 1]?.kind === 'typed';
-  const past = merged(marks.filter(({ kind }, at) => kinds.includes(kind) && !isPreface(at)));
+  const shown = marks.filter(({ kind }, at) => kinds.includes(kind) && !isPreface(at));
+  const past = merged(shown, lab.backend.capabilities);
   return (
     <>
       {past.length === 0 && <p class="muted">No events yet.</p>}

@@ -3,6 +3,7 @@
  * name. Actions need no prefix, because their text already contains the name.
  */
 import type { Mark, MarkKind } from '../../../sim/playback/types.js';
+import type { Capabilities } from '../../backend.js';
 import { VISITOR, visitorTitle } from '../stage/clients.js';
 
 /** The kinds of marks that are always shown. Log lines are optional. */
@@ -22,13 +23,17 @@ export function sentenceOf({ kind, who, text }: Mark, exercise?: string): string
 /** Nodes that make the same transition within this time share one entry. */
 const MERGE_MS = 1500;
 
-/** Merges the same transition of several nodes into the first of their marks: "7002, 7003 mark 7001 as PFAIL". */
-export function merged(marks: readonly Mark[]): Mark[] {
+/**
+ * Merges the same transition of several nodes into the first of their marks: "7002, 7003 mark 7001 as PFAIL". The times
+ * of a live cluster must match the logs of its nodes, so only the marks of one poll are merged there.
+ */
+export function merged(marks: readonly Mark[], { time }: Pick<Capabilities, 'time'>): Mark[] {
+  const withinMs = time ? MERGE_MS : 0;
   const result: Mark[] = [];
   const groups = new Map<string, { at: number; first: Mark; names: Set<string | null> }>();
   for (const mark of marks) {
     const group = mark.kind === 'turn' ? groups.get(mark.text) : undefined;
-    if (group && mark.atMs - group.first.atMs <= MERGE_MS && !group.names.has(mark.who)) {
+    if (group && mark.atMs - group.first.atMs <= withinMs && !group.names.has(mark.who)) {
       group.names.add(mark.who);
       result[group.at] = { ...group.first, who: [...group.names].sort().join(', '), text: plural(mark.text) };
       continue;

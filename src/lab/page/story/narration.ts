@@ -21,7 +21,8 @@ export function narrationOf(lab: Lab): Narration {
   const scene = lesson?.scenes[progress.scene];
   if (scene) return narrate(scene, progress.outcomeAtMs !== null);
   if (lesson) return say(lesson.question.text, lesson.question.given ?? HOW_TO_ANSWER);
-  return snapshot === null ? say('Starting the nodes…', '') : describeCluster(snapshot, initialNodes ?? []);
+  if (snapshot) return describeCluster(snapshot, initialNodes ?? []);
+  return say(lab.backend.capabilities.time ? 'Starting the nodes…' : 'Connecting to the cluster…', '');
 }
 
 /** The detail explains the outcome, so a lead-in has none. */
