@@ -16,6 +16,8 @@ interface FakeNode {
   state: 'ok' | 'fail';
   /** The reason in CLUSTER EXPLAIN. Null for a server without that command. */
   words: string | null;
+  /** Further lines of INFO. */
+  info: string[];
   slots: string;
   primary: FakeNode | null;
   knows: FakeNode[];
@@ -36,7 +38,8 @@ function replyOf(node: FakeNode, command: string): string {
   if (command.includes('NODES')) return bulk(node.knows.map(lineOf).join('\n'));
   if (/CLUSTER.*INFO/s.test(command))
     return bulk([`cluster_state:${node.state}`, 'cluster_slots_assigned:16384', ...counters].join('\r\n'));
-  return command.includes('INFO') ? bulk('cluster_enabled:1\r\n# Keyspace\r\n') : '-ERR unknown command\r\n';
+  const info = ['cluster_enabled:1', ...node.info, '# Keyspace', ''].join('\r\n');
+  return command.includes('INFO') ? bulk(info) : '-ERR unknown command\r\n';
 }
 
 /** A and B are primaries, and C replicates A. `step` surveys them, and returns the events with these names. */
@@ -49,6 +52,7 @@ async function watchThree() {
       isUp: true,
       state: 'ok',
       words: null,
+      info: [],
       slots,
       primary: null,
       knows: nodes,
@@ -148,6 +152,20 @@ test.each([
   const { a, b, step } = await watchThree();
   Object.assign(b, { state: 'fail', words, failed: [a] });
   expect((await step()).detail).toBe(detail);
+});
+
+test.each([
+  [
+    0,
+    'Every slot has a primary, but there is a problem.',
+    /^127.0.0.1:C cannot replicate from its primary 127.0.0.1:A/,
+  ],
+  [1, '2 primaries serve all 16384 slots.', /^A colour/],
+])('a replica without a link is a problem unless it is syncing: %i', async (isSyncing, headline, detail) => {
+  const { a, c, step } = await watchThree();
+  const link = ['master_link_status:down', `master_sync_in_progress:${isSyncing}`];
+  c.info = ['role:slave', 'master_host:127.0.0.1', `master_port:${a.port}`, ...link];
+  expect(await step()).toMatchObject({ headline, detail: expect.stringMatching(detail) });
 });
 
 describe('members', () => {

@@ -5,7 +5,7 @@ export interface LiveReport {
   /** As in `sextet status --json`. The page uses `unknown` while it has no connection to `sextet lab`. */
   readonly state: 'ok' | 'degraded' | 'down' | 'unknown';
   readonly problems: readonly string[];
-  /** As in `sextet doctor --json`. */
+  /** As in `sextet doctor`. */
   readonly findings: readonly LiveFinding[];
 }
 
@@ -17,7 +17,7 @@ export interface LiveHeadline {
 }
 
 export interface LiveFinding {
-  readonly at: readonly string[];
-  readonly what: string;
+  /** The servers and their problem. */
+  readonly text: string;
   readonly remedy: string;
 }

@@ -61,7 +61,7 @@ const RULES: readonly Rule[] = [
  */
 // biome-ignore format: a table
 export const FAILURE_RULES: readonly Rule[] = [
-  failedNodes, waitingShard, withoutOwner, twoOwners, stateFail, failedSave, failedAppend, clocks,
+  failedNodes, waitingShard, withoutOwner, twoOwners, stateFail, linkDown, failedSave, failedAppend, clocks,
 ];
 export const FAILURE_SETTINGS = ['cluster-require-full-coverage', 'stop-writes-on-bgsave-error', 'save', 'dir'];
 

@@ -23,7 +23,8 @@ export class Reporter {
     const problems = now.problems.filter(stays);
     const findings = found.filter(({ what }) => stays(what));
     const headline = headlineOf(now, slots, problems, findings);
-    return { headline, state: stateOf({ nodes: now.nodes, problems }), problems, findings };
+    const advice = findings.map((one) => ({ text: describeFinding(one, one.at.join(', ')), remedy: one.remedy }));
+    return { headline, state: stateOf({ nodes: now.nodes, problems }), problems, findings: advice };
   }
 }
 
@@ -42,13 +43,18 @@ function headlineOf(
   if (slots.moves.length > 0) return describeMoves(slots.moves);
   if (unreachable.length > 0)
     return say(`${subject(unreachable, 'is', 'are')} unreachable.`, 'Every slot has a reachable primary.', unreachable);
-  const [finding] = findings;
-  const problem = finding ? `${some(finding.at)} ${finding.what}` : problems[0];
+  const finding = findings.find(({ rank }) => rank === 'wrong');
+  const problem = finding ? describeFinding(finding, some(finding.at)) : problems[0];
   if (problem) return say('Every slot has a primary, but there is a problem.', `${problem}.`);
   return say(
     `${counted(slots.ranges.size, 'primary serves', 'primaries serve')} all ${SLOT_COUNT} slots.`,
     'A colour is a shard: a primary, its replicas and its part of the slot ring.',
   );
+}
+
+/** `what` is written for one server, so a colon separates it from a list of several, as in `sextet doctor`. */
+function describeFinding({ at, what }: Finding, servers: string): string {
+  return `${servers}${at.length > 1 ? ':' : ''} ${what}`.trim();
 }
 
 function describeClusterDown({ nodes, nameOf }: Observation): LiveHeadline | null {

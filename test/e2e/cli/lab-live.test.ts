@@ -28,14 +28,14 @@ async function viewerOf(address: string): Promise<Viewer> {
       const all = views();
       const { picture } = all.at(-1)!;
       const { headline, state = '', problems = [], findings = [] } = picture.report ?? {};
-      const marks = merged(all.flatMap((view) => view.marks).sort((a, b) => a.atMs - b.atMs));
-      const log = marks.map((mark) => `${clockText(mark.atMs)} ${sentenceOf(mark)}`);
+      const marks = all.flatMap((view) => view.marks).sort((a, b) => a.atMs - b.atMs);
+      const log = merged(marks, { time: false }).map((mark) => `${clockText(mark.atMs)} ${sentenceOf(mark)}`);
       const nodes = nodesOf(picture);
       return {
         headline: headline?.text ?? '',
         state,
         problems,
-        findings: findings.map(({ what }) => what),
+        findings: findings.map(({ text }) => text),
         nodes,
         log,
       };

@@ -190,9 +190,12 @@ export async function loseMajority(story: Story, page: Viewer): Promise<void> {
     const { problems, findings } = await page.shown();
     expect(problems.toSorted()).toEqual(status.problems.toSorted());
     expect(findings).not.toEqual([]);
+    expect(findings.join('\n')).not.toMatch(/, \S+\d is /);
+    // The page and the doctor are not read in the same second.
+    const timeless = (text: string): string => text.replace(/ \(link down for \d+ s\)/, '');
     for (const finding of findings)
       expect(
-        doctor.some(({ what }) => finding.includes(what)),
+        doctor.some(({ what }) => timeless(finding).includes(timeless(what))),
         finding,
       ).toBe(true);
   };

@@ -18,9 +18,9 @@ export function StatusPanel({ report }: Required<Pick<Snapshot, 'report'>>): JSX
       {findings.length > 0 && (
         <details>
           <summary>Advice from sextet doctor</summary>
-          {findings.map(({ at, what, remedy }) => (
-            <p key={`${at} ${what}`}>
-              <b>{`${at.join(', ')} ${what}.`}</b> Fix: {remedy}.
+          {findings.map(({ text, remedy }) => (
+            <p key={text}>
+              <b>{text}.</b> Fix: {remedy}.
             </p>
           ))}
         </details>
