@@ -17,6 +17,7 @@ import type { SlotRange } from '../slots/slot-set.js';
 import { SlotMoves } from '../slots/slot-moves.js';
 import { clearSlot } from '../slots/slot-set.js';
 import type { DataKind, Election, ReplicationHalt } from './failover/election.js';
+import type { ImportBurst } from './import-claims.js';
 import type { ClusterHealth, Doubt } from './members/coverage.js';
 import type { BusAddress, LinkId, Millis, Node, NodeId } from './node-table.js';
 import { NEVER, NodeTable, newNode } from './node-table.js';
@@ -152,6 +153,7 @@ export class ClusterState {
   readonly abandoned = new Set<number>();
   /** The source of each recently imported slot, and when it answered a ping afterwards. See recent-imports.ts. */
   readonly imported = new Map<number, { readonly sourceId: NodeId; answeredAt: Millis | null }>();
+  importBurst: ImportBurst = 'none';
   /** The newest UPDATE about each node that a restarted primary holds back. See recent-imports.ts. */
   readonly heldUpdates = new Map<NodeId, SlotUpdate>();
   /**

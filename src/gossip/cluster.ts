@@ -32,6 +32,7 @@ import { migrateIfNeeded, trackOrphans } from './failover/replica-migration.js';
 import { recordEmptied, onResyncOffered } from './failover/rescue.js';
 import { onVoteRequest } from './failover/voter.js';
 import { buildHeader, sendFirstPacket, sendPongs } from './heartbeat.js';
+import { announceOwedImports } from './import-claims.js';
 import { processHeartbeat, processHeader } from './process-heartbeat.js';
 import { verifyPrimary } from './members/addresses.js';
 import { processFail } from './members/failure.js';
@@ -234,6 +235,7 @@ export class Cluster {
     state.tickedAt = ctx.now;
     state.tickCount++;
     clusterCron(state, ctx);
+    announceOwedImports(state, ctx);
     followWhenPossible(state, ctx);
     abortOnTimeout(state, ctx);
     agreeIfCaughtUp(state, ctx);

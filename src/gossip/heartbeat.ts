@@ -14,14 +14,7 @@ import { sendBack, sendTo } from './members/links.js';
 import { restartFlags } from './members/restart.js';
 import type { Node } from './node-table.js';
 import { flagsOf, NEVER } from './node-table.js';
-import {
-  type BodyOf,
-  type GossipEntry,
-  type Packet,
-  type PacketOf,
-  packetSize,
-  type Sender,
-} from './bus/packet-codec.js';
+import type { BodyOf, GossipEntry, Packet, PacketOf, Sender } from './bus/packet-codec.js';
 import { FLAG, MESSAGE_FLAG, type MessageName, STATE } from './bus/packet-layout.js';
 import type { StepContext } from './step.js';
 
@@ -164,18 +157,6 @@ export function replyPong(
 /** Sends an unsolicited PONG, the quickest way to announce a configuration change. */
 export function sendPongs(state: ClusterState, nodes: readonly Node[], ctx: StepContext): void {
   for (const node of nodes) sendTo(state, [node], heartbeat(state, 'PONG', node, ctx), ctx);
-}
-
-/** Announces an imported slot to all nodes. A resharding does so for each slot, so these PONGs carry no gossip. */
-export function sendClaims(state: ClusterState, ctx: StepContext): void {
-  const sender = buildHeader(state);
-  if (state.profile.shardIds) sender.messageFlags |= MESSAGE_FLAG.extensions;
-  for (const node of state.table.members()) {
-    if (node.link === null) continue;
-    const body: BodyOf<'PONG'> = { kind: 'gossip', entries: [], extensions: extensionsFor(state, node, ctx) };
-    state.countSent('PONG', 1, packetSize(body));
-    ctx.sendClaim(node.link, { type: 'PONG', sender, body });
-  }
 }
 
 /**

@@ -12,7 +12,7 @@
 
 import type { ClusterState } from '../cluster-state.js';
 import { bumpEpochWithoutConsensus } from '../epochs.js';
-import { sendClaims } from '../heartbeat.js';
+import { announceImport } from '../import-claims.js';
 import { becomeReplicaOf } from '../members/roles.js';
 import type { Node, NodeId } from '../node-table.js';
 import { forgetUnclaimedImports, recordUnclaimedImport } from '../lost-slots.js';
@@ -186,10 +186,10 @@ export function takeReleasedImports(state: ClusterState, source: Node, ctx: Step
 
 function finishImport(state: ClusterState, slot: number, sourceId: NodeId, ctx: StepContext): void {
   recordImport(state, slot, sourceId);
-  if (bumpEpochWithoutConsensus(state, ctx))
-    ctx.log('warning', `Raised the config epoch, so that the claim to imported slot ${slot} wins`);
+  const isNewEpoch = bumpEpochWithoutConsensus(state, ctx);
+  if (isNewEpoch) ctx.log('warning', `Raised the config epoch, so that the claim to imported slot ${slot} wins`);
   state.moves.import(slot, null);
-  sendClaims(state, ctx);
+  announceImport(state, sourceId, isNewEpoch, ctx);
 }
 
 function done(state: ClusterState): AdminReply {
