@@ -61,13 +61,13 @@ test('CLUSTER EXPLAIN replies with a map in RESP3 and a flat array in RESP2', ()
   const sim = fourNodes();
   const me = sim.node(0).text('CLUSTER', 'MYID');
   const head = `$4\r\nnode\r\n$40\r\n${me}\r\n$4\r\nrole\r\n$7\r\nprimary\r\n$5\r\nstate\r\n$2\r\nok\r\n`;
-  expect(sim.node(0).run('CLUSTER', 'EXPLAIN').startsWith(`*20\r\n${head}`)).toBe(true);
+  expect(sim.node(0).run('CLUSTER', 'EXPLAIN').startsWith(`*22\r\n${head}`)).toBe(true);
   expect(sim.node(0).run('CLUSTER', 'EXPLAIN', '7').startsWith('*14\r\n$4\r\nslot\r\n:7\r\n')).toBe(true);
   expect(sim.node(0).run('CLUSTER', 'EXPLAIN', me).startsWith('*28\r\n')).toBe(true);
   expect(sim.node(0).run('CLUSTER', 'EXPLAIN', '99999')).toBe('-ERR Unknown node 99999\r\n');
   expect(sim.node(0).run('CLUSTER', 'EXPLAIN', 'a', 'b')).toMatch(/^-ERR unknown subcommand or wrong number/);
   sim.node(0).run('HELLO', '3');
-  expect(sim.node(0).run('CLUSTER', 'EXPLAIN').startsWith(`%10\r\n${head}`)).toBe(true);
+  expect(sim.node(0).run('CLUSTER', 'EXPLAIN').startsWith(`%11\r\n${head}`)).toBe(true);
 });
 
 test.each([10, 200_000])(
