@@ -20,8 +20,9 @@ export function withFile<T>(path: string, action: () => T): T {
   }
 }
 
+/** A CR without an LF also ends a line. */
 export function readTextFile(path: string, options?: { fatal: boolean }): string {
-  return withFile(path, () => fileText(readFileSync(path), options));
+  return withFile(path, () => fileText(readFileSync(path), options)).replace(/\r(?!\n)/g, '\n');
 }
 
 /** Returns null in place of a `UserError`, for work that must go on without the result. */

@@ -32,6 +32,14 @@ const write = (text: string, name = 'sextet.toml') => writeFileSync(join(cwd, na
 const server = (name: string, more = 'port = 0') => `[${name}]\nstandalone = true\n${more}\n`;
 const states = () => Object.values(JSON.parse(run('status --json').out)).map(({ state }) => state);
 
+test('CR ends a line, and a file in Latin-1 is refused with the cause', () => {
+  const text = `# café\n${server('cache')}${server('queue')}`;
+  write(text.replaceAll('\n', '\r'));
+  expect(states()).toHaveLength(2);
+  writeFileSync(join(cwd, 'sextet.toml'), text, 'latin1');
+  expect(run('status').err).toContain('sextet.toml: The text is not valid UTF-8.');
+});
+
 test('the commands act on all deployments, or on the one that is named or fits', () => {
   expect(ok('down --delete')).toContain('nothing was deleted');
   const text = `[shards]\nnodes = 2\nport = 0\n${server('cache', 'port = 0\npassword = "secret"')}`;
