@@ -153,7 +153,7 @@ export class ClusterState {
   readonly abandoned = new Set<number>();
   /** The source of each recently imported slot, and when it answered a ping afterwards. See recent-imports.ts. */
   readonly imported = new Map<number, { readonly sourceId: NodeId; answeredAt: Millis | null }>();
-  importBurst: ImportBurst = 'none';
+  readonly importBurst: ImportBurst = { count: 0, isShared: false, isOwed: false };
   /** The newest UPDATE about each node that a restarted primary holds back. See recent-imports.ts. */
   readonly heldUpdates = new Map<NodeId, SlotUpdate>();
   /**

@@ -32,7 +32,7 @@ import { migrateIfNeeded, trackOrphans } from './failover/replica-migration.js';
 import { recordEmptied, onResyncOffered } from './failover/rescue.js';
 import { onVoteRequest } from './failover/voter.js';
 import { buildHeader, sendFirstPacket, sendPongs } from './heartbeat.js';
-import { announceOwedImports } from './import-claims.js';
+import { announceOwedImports, tickImports } from './import-claims.js';
 import { processHeartbeat, processHeader } from './process-heartbeat.js';
 import { verifyPrimary } from './members/addresses.js';
 import { processFail } from './members/failure.js';
@@ -196,6 +196,8 @@ export class Cluster {
         return this.configure(event.options, ctx);
       case 'AnnounceOffset':
         return sendPongs(state, state.table.members(), ctx);
+      case 'AnnounceImports':
+        return announceOwedImports(state, ctx);
       case 'Replicated':
         return this.onReplicated(event, ctx);
       case 'ResyncOffered':
@@ -235,7 +237,7 @@ export class Cluster {
     state.tickedAt = ctx.now;
     state.tickCount++;
     clusterCron(state, ctx);
-    announceOwedImports(state, ctx);
+    tickImports(state, ctx);
     followWhenPossible(state, ctx);
     abortOnTimeout(state, ctx);
     agreeIfCaughtUp(state, ctx);

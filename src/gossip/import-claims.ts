@@ -1,9 +1,13 @@
 /**
  * Announces imported slots. Redis broadcasts a PONG for each slot, which during a resharding costs every node thousands
- * of packets and saves. Here the slots of a burst share a broadcast:
+ * of packets and saves. Here a tick that has seen many imports lets the next ones share a broadcast:
  *
- *    imports      1 2 3 4 5 │ 6 7 8 │       │ 9          │ is a tick
- *    broadcasts   1         5       8         9
+ *    imports      a b c d e │ f g h i j │ k l      │ m          │ is a tick
+ *    broadcasts   a b c d e             j       l    m
+ *                                               ▲ the tool disconnects
+ *
+ * A few slots, and any slots on a clock that stands still, are therefore announced as in Redis. The broadcast at a
+ * disconnection is for scripts: their next `redis-cli --cluster` command refuses nodes that disagree.
  *
  * A node that waits only redirects clients to the source for up to one more tick. These nodes never wait:
  *
@@ -22,21 +26,35 @@ import { buildHeader } from './heartbeat.js';
 import type { Node, NodeId } from './node-table.js';
 import type { StepContext } from './step.js';
 
-/** `begun`: there was a broadcast at or after the last tick. `owed`: a slot has been imported since then. */
-export type ImportBurst = 'none' | 'begun' | 'owed';
+/** Fewer imports in a tick cost too little to be worth a delay. */
+const BURST_IMPORTS = 5;
 
-export function announceImport(state: ClusterState, sourceId: NodeId, isNewEpoch: boolean, ctx: StepContext): void {
-  const isShared = state.importBurst !== 'none' && !isNewEpoch;
-  state.importBurst = isShared ? 'owed' : 'begun';
-  const members = state.table.members();
-  sendClaims(state, isShared ? members.filter((node) => !mayWait(state, node, sourceId)) : members, ctx);
+export interface ImportBurst {
+  /** The imports since the last tick. */
+  count: number;
+  isShared: boolean;
+  /** True if some nodes have not been told of the last import. */
+  isOwed: boolean;
 }
 
-/** Call on each tick. */
+export function announceImport(state: ClusterState, sourceId: NodeId, isNewEpoch: boolean, ctx: StepContext): void {
+  const burst = state.importBurst;
+  const members = state.table.members();
+  burst.count++;
+  burst.isOwed = burst.isShared && !isNewEpoch;
+  sendClaims(state, burst.isOwed ? members.filter((node) => !mayWait(state, node, sourceId)) : members, ctx);
+}
+
 export function announceOwedImports(state: ClusterState, ctx: StepContext): void {
-  const isOwed = state.importBurst === 'owed';
-  state.importBurst = isOwed ? 'begun' : 'none';
-  if (isOwed) sendClaims(state, state.table.members(), ctx);
+  if (state.importBurst.isOwed) sendClaims(state, state.table.members(), ctx);
+  state.importBurst.isOwed = false;
+}
+
+export function tickImports(state: ClusterState, ctx: StepContext): void {
+  const burst = state.importBurst;
+  announceOwedImports(state, ctx);
+  burst.isShared = burst.count >= BURST_IMPORTS;
+  burst.count = 0;
 }
 
 function mayWait(state: ClusterState, node: Node, sourceId: NodeId): boolean {

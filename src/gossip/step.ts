@@ -54,6 +54,7 @@ export type Event =
   | { kind: 'Configured'; options: ClusterOptions } // CONFIG SET
   | Replicated
   | { kind: 'AnnounceOffset' } // sends a heartbeat to all nodes; see `Node.announcesFirstOffset`
+  | { kind: 'AnnounceImports' } // a client has disconnected; see import-claims.ts
   | { kind: 'ResyncOffered'; offer: ResyncOffer } // before a full sync; yields one Resync effect
   | { kind: 'VerifyPrimary' } // before a sync, see members/addresses.ts
   | { kind: 'Loaded'; populatedSlots: readonly number[] } // data was loaded from disk; these slots have keys

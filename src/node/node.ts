@@ -343,6 +343,7 @@ export class Node extends RespServer<Client, Handler> implements ClientOwner, Cl
     this.replication.forget(client);
     this.durable?.onLinkClosed(client);
     this.clusterApi?.setSlot.forget(client);
+    this.membership?.clientClosed();
     client.peerChannel?.down('');
     this.diagnosis.monitors.forget(client);
     super.gone(client);

@@ -9,6 +9,7 @@ import { idOf } from './stage/lone-node.js';
 const [SOURCE, TARGET, THIRD, SOURCE_REPLICA, TARGET_REPLICA] = SIX;
 const OTHERS = SIX.filter((port) => port !== TARGET);
 const BURST = slotsFrom(0, 19);
+const REPLICAS = [SOURCE_REPLICA, TARGET_REPLICA];
 
 /** Sends SETSLOT NODE to `told`, as redis-cli does, and returns the nodes to which the target announces the slot. */
 function move(sim: GossipSim, slot: number, told = [TARGET, SOURCE, THIRD]): number[] {
@@ -31,37 +32,36 @@ function claimsDuring(sim: GossipSim, run: () => void): number[] {
   return receivers.sort();
 }
 
-function settled(seed: number, options = {}): GossipSim {
+/** Returns a cluster whose target has just had a tick with many imports. */
+function inBurst(seed: number, options = {}): GossipSim {
   const sim = sixNodes(seed, options);
   sim.run(2 * NODE_TIMEOUT);
+  for (const slot of slotsFrom(100, 119)) expect(move(sim, slot)).toEqual(OTHERS);
+  sim.run(100);
   return sim;
 }
 
 const ownersAt = (sim: GossipSim, port: number) => new Set(BURST.map((slot) => sim.cluster(port).slots.ownerOf(slot)));
 
-test.each(Object.keys(PROFILES))('%s: the first slot is broadcast at once, and the next ones by a tick', (name) => {
-  const sim = settled(1, { profile: PROFILES[name] });
-  expect(move(sim, 0)).toEqual(OTHERS);
-  expect(move(sim, 1)).toEqual([SOURCE_REPLICA, TARGET_REPLICA]);
-  expect(move(sim, 2)).toEqual([SOURCE_REPLICA, TARGET_REPLICA]);
+test.each(Object.keys(PROFILES))('%s: a tick broadcasts the slots of a burst, and a slow tick ends it', (name) => {
+  const sim = inBurst(1, { profile: PROFILES[name] });
+  expect([move(sim, 1), move(sim, 2)]).toEqual([REPLICAS, REPLICAS]);
   expect(claimsDuring(sim, () => sim.run(100))).toEqual(OTHERS);
-  expect(claimsDuring(sim, () => sim.run(300))).toEqual([]);
   expect(move(sim, 3)).toEqual(OTHERS);
+  expect(claimsDuring(sim, () => sim.run(300))).toEqual([]);
 });
 
 test('a claim with a new config epoch is broadcast at once', () => {
-  const sim = settled(1);
-  move(sim, 0);
+  const sim = inBurst(1);
   sim.cluster(TARGET).view.currentEpoch++;
   expect(move(sim, 1)).toEqual(OTHERS);
 });
 
 test('a Redis node is told of every slot', () => {
-  const sim = settled(1);
+  const sim = inBurst(1);
   const { table, links } = sim.cluster(TARGET).view;
   links.get(table.get(idOf(THIRD)).link).readsLight = false;
-  move(sim, 0);
-  expect(move(sim, 1)).toEqual([THIRD, SOURCE_REPLICA, TARGET_REPLICA]);
+  expect(move(sim, 1)).toEqual([THIRD, ...REPLICAS]);
 });
 
 test.each(
@@ -70,7 +70,7 @@ test.each(
     [seed, 'source', SOURCE, TARGET],
   ]),
 )('seed %i: every slot of a burst keeps its shard if the %s then fails', (seed, _, killed, owner) => {
-  const sim = settled(seed);
+  const sim = inBurst(seed);
   for (const slot of BURST) move(sim, slot, [TARGET, SOURCE]);
   sim.run(20);
   sim.kill(killed);

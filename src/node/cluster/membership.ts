@@ -244,6 +244,11 @@ export class Membership {
     this.effectRunner.syncNow();
   }
 
+  /** The client may be a tool that has finished a resharding. It can also close during a step, so this one follows. */
+  clientClosed(): void {
+    if (this.cluster.view.importBurst.isOwed) this.host.endOfIteration(() => this.step({ kind: 'AnnounceImports' }));
+  }
+
   /** Publishes a message to all nodes, or only to the nodes in our shard if `sharded` is true. */
   publish(args: PublishArguments, sharded: boolean): void {
     this.outbox.add(sharded ? 'PUBLISHSHARD' : 'PUBLISH', args);
