@@ -346,6 +346,8 @@ test('every example in the docs type-checks under strict', () => {
     .flatMap((page) => [...page.matchAll(/^```m?[jt]s\n(.*?)^```/gms)])
     // The part `guides` installs the packages of these programs, and runs them.
     .filter(([block]) => !block.includes("from 'pg'"))
+    // This is the code that the page replaces.
+    .filter(([block]) => !block.includes('new GenericContainer('))
     .map(([, code = '']) => (code.includes('import assert') ? code : `${IMPORT_ASSERT}\n${code}`));
   const reference = readApi().flatMap(({ names: [module], entries }) => {
     const names = entries.map(({ name, isValue }) => (isValue ? name : `type ${name}`));
