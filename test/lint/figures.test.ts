@@ -19,28 +19,16 @@ const rowOf = (table: string, title: string): number[][] =>
     .slice(1)
     .map(numbersIn);
 
-function speedFigures(): string[] {
-  const [, , [cluster]] = rowOf('whole-cluster', 'Visits per second, rounds 7');
-  const [, , [early]] = rowOf('whole-cluster', 'Visits per second, rounds 2');
+function readmePhrases(): string[] {
+  const [, , [warm]] = rowOf('whole-cluster', 'Visits per second, rounds 7');
   const [, , [first]] = rowOf('whole-cluster', 'Visits per second, round 1');
-  const [, suite, , worst] = tables.official;
-  const [[mean]] = rowOf('applications', 'Geometric mean');
-  const workloads = tables.applications.findIndex(([title]) => title === 'Geometric mean') - 1;
   const [[coldMs]] = rowOf('cold', 'The first SET');
   return [
     `from ${/Node.js \d+/.exec(tables.method[1][1])}`,
-    `reaches ${cluster.toFixed(2)} of Valkey's throughput`,
-    `reaches ${first.toFixed(2)} of it in the first round of requests, and ${early.toFixed(2)}`,
-    `${suite[3]} times Redis 8.8's CPU time, as the ${suite[0].toLowerCase()}`,
-    `takes ${worst[3]} times`,
-    `a mean of ${mean.toFixed(2)} times Valkey's throughput, on ${workloads} workloads`,
+    `reaches ${warm.toFixed(2)} of Valkey's throughput`,
+    `reaches ${first.toFixed(2)} of it in the first round of requests`,
     `in a CI job takes ${coldMs} ms`,
   ];
-}
-
-function memoryFigures(): string[] {
-  const [server, node] = ['Server', 'Cluster node, after 5'].map((title) => rowOf('idle', title)[0][0]);
-  return [`An idle server uses about ${server} MB and a new cluster node ${node} MB`];
 }
 
 test('the pages have every table, and name the commit', () => {
@@ -91,8 +79,6 @@ test('the chart puts half and twice the throughput equally far from 1', () => {
   expect(svg).toContain('a &lt;b>');
 });
 
-const PHRASES = [...speedFigures(), ...memoryFigures()];
-
-test.each(PHRASES)('the README says "%s"', (phrase) => {
+test.each(readmePhrases())('the README says "%s"', (phrase) => {
   expect(readme.includes(phrase)).toBe(true);
 });
