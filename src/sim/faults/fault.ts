@@ -3,6 +3,26 @@
  * `shrink.ts` can reduce the list to the faults that cause a failure.
  *
  * Every fault is temporary, so anything that is still broken after the last fault has ended is a bug.
+ *
+ * - `split`, `cut`: A two-way or one-way partition. As with TCP, data sent meanwhile arrives late and in order, unless
+ *   the connection is closed first.
+ * - `delay`: Extra latency in one direction.
+ * - `skew`: Each connection between two nodes gets its own latency, so packets overtake each other.
+ * - `reset`: All connections between two nodes are reset.
+ * - `kill`, `mass`: `kill -9` of one node, or of several primaries at once. The page cache survives.
+ * - `power`: A power failure. Unsynced data may be lost or torn, and peers get no FIN.
+ * - `crash`: A crash at the n-th I/O step from now, with or without a power failure.
+ * - `pause`: The process is suspended for up to ten node timeouts.
+ * - `clock`: The wall clock jumps by up to an hour in either direction.
+ * - `full`, `slow-sync`: The disk is full, or fsync is slow.
+ * - `move`: A node restarts with a new IP address.
+ * - `swap`: Two nodes restart with each other's address and port.
+ * - `unknown-write`: A primary replicates a command that its replicas cannot apply. In half of the cases it then dies
+ *   before they resync.
+ * - `failover`, `bump`: CLUSTER FAILOVER (plain, FORCE or TAKEOVER), or CLUSTER BUMPEPOCH.
+ * - `reshard`: Slots are migrated under load, atomically or key by key.
+ * - `slow-load`: A node needs up to 100 ms per key to load its files or a full sync.
+ * - `in-phase`: Another fault strikes when an atomic migration reaches a given phase.
  */
 import type { Phase } from '../../slots/atomic/dialect.js';
 

@@ -5,6 +5,10 @@
  *   a primary restarts       ──▶ writes that were only in its memory are lost
  *   a stale primary writes   ──▶ the write is lost; invariant 22 limits this window
  *   the run ends             ──▶ final-values.ts looks for every acknowledged write without an excuse
+ *
+ * - 28: A write that reached all replicas survives an election.
+ * - 29: An election loses only the newest writes, never one from the middle of the stream.
+ * - 30: A plain CLUSTER FAILOVER loses no write.
  */
 import type { ManualFailover } from '../../gossip/cluster-state.js';
 import type { Effect, Event } from '../../gossip/step.js';

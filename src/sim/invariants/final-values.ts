@@ -1,4 +1,7 @@
-/** Invariants 33, 43 and 44 at the end of a run: each write without an excuse is present, and no value is invented. */
+/**
+ * Invariants 33, 43 and 44 at the end of a run: no expired key or hash field has reappeared, each write without an
+ * excuse is present, and no value is invented.
+ */
 import { isIn, isShortLived, type Ledger, tokensOf, TTL_MS, whyImpossible } from '../clients/ledger.js';
 import { storedValue } from '../clients/values.js';
 import type { Simulation } from '../simulation/simulation.js';

@@ -3,7 +3,8 @@
  *
  *   last contact with a majority, direct or by gossip ──1.5 × node timeout + 200 ms──▶ no more writes
  *
- * The limit also applies to a process that was paused (23).
+ * The limit also applies to a process that was paused (23). A PONG that gossip reports counts as contact, even if a
+ * fast clock dates it up to 500 ms ahead.
  */
 import type { ClusterState } from '../../gossip/cluster-state.js';
 import type { Event } from '../../gossip/step.js';

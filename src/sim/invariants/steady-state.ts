@@ -4,6 +4,8 @@
  * - Slot owners have distinct config epochs, and no replica follows another replica.
  * - Replicas have the offset and the data of their primary, and orphaned primaries have received a replica.
  * - Node IDs survive restarts, and nodes.conf contains no node in handshake.
+ * - Under `valkey-9`, two primaries have the same shard ID only if both own slots, as in Valkey after a successor has
+ *   missed a migration.
  */
 import type { Cluster } from '../../gossip/cluster.js';
 import { ineligibility } from '../../gossip/failover/election.js';

@@ -9,11 +9,17 @@ import type { LocalConsole, Machine } from '../simulation/machine.js';
 import type { Simulation, Watcher } from '../simulation/simulation.js';
 
 export const INVARIANTS = {
+  /** Each reply answers its request. A read returns only a value that was sent earlier for its key. */
   replies: 'P1: each reply answers its request',
+  /** A write runs at most once. An acknowledged write has run, and a refused one never does. */
   once: 'P2: a write runs at most once, and as its reply says',
+  /** A client's acknowledged writes to a key run in order. */
   order: 'P3: acknowledged writes run in order',
+  /** An abandoned write is sent to a node only within the documented limits (docs/PROXY.md). */
   abandoned: 'P4: an abandoned write does not wait for the cluster',
+  /** After the clients have left, the proxy releases them and their links. */
   released: 'P5: nothing is held for a client that has left',
+  /** No client is disconnected. After the faults, every request is answered, and every key can be read and written. */
   live: 'P6: clients are served after the faults',
 } as const;
 

@@ -10,12 +10,19 @@ import type { Machine } from '../simulation/machine.js';
 import type { Simulation } from '../simulation/simulation.js';
 
 export const INVARIANTS = {
+  /** A node's index gives the same hits and scores as one that is rebuilt from its keys. */
   rebuilt: 'F1: an index equals one that is rebuilt from the keys',
+  /** A query fails, or it returns no document twice and omits none that clients could read while it ran. */
   once: 'F2: a query counts each document once, or fails',
+  /** After the faults, all nodes have the same definitions, and none has an index whose drop was acknowledged. */
   definitions: 'F3: definitions converge, and a dropped index does not return',
+  /** After the faults, queries succeed. */
   live: 'F4: queries succeed after the faults',
+  /** A new primary starts a new idle period for a TEMPORARY index, unless its expiry has begun. */
   temporary: 'F5: a new primary starts a new idle period for a TEMPORARY index',
+  /** In a durable cluster, every listed copy has deleted the documents of an acknowledged FT.DROPINDEX with DD. */
   deleted: 'F6: documents that FT.DROPINDEX has deleted do not return',
+  /** An index that no client drops stays. */
   standing: 'F7: an index that no client drops stays',
 } as const;
 

@@ -1,4 +1,15 @@
-/** The safety properties of Sentinel, checked at every step of every sentinel and across restarts. */
+/**
+ * The safety properties of Sentinel, checked at every step of every sentinel and across restarts.
+ *
+ * - S1: A sentinel votes once per epoch, also across restarts, and an epoch has at most one leader.
+ * - S2: A vote is on disk before it leaves the sentinel.
+ * - S3: An elected leader has the votes of a majority, so a minority never fails over.
+ * - S4: A config epoch never decreases, and names one primary unless a manual failover used it.
+ * - S5: After the faults, all sentinels name one primary and all other servers replicate from it.
+ * - S6: A manual failover then loses no write of a client that stays on the old primary.
+ *
+ * run.ts checks S5 and S6.
+ */
 import { needsElection } from '../../sentinel/failover/failover.js';
 import { currentAddress, type Failover, type Primary } from '../../sentinel/model.js';
 import type { State } from '../../sentinel/state.js';

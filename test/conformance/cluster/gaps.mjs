@@ -1,5 +1,5 @@
 /**
- * The gaps of the cluster protocol for which the simulator has an allowance (docs/SIMULATOR.md). Each check plays the
+ * The gaps of the cluster protocol for which the simulator has an allowance (see allowances.ts). Each check plays the
  * same events on sextet and on the real server of each profile, and expects the same unwelcome outcome.
  *
  * A partition is played by running one side at a time. Replicas stand for election only when a check tells
