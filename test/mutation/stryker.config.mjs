@@ -1,4 +1,14 @@
-/** StrykerJS, which is installed on demand. docs/TESTING.md has the recipe. */
+/**
+ * StrykerJS brings about 200 packages, so it is installed on demand. With Node.js 22 or later, omit `node … 24`.
+ *
+ *   npm install --prefix build/stryker --legacy-peer-deps --loglevel error \
+ *     @stryker-mutator/core@10 @stryker-mutator/vitest-runner@10
+ *   node test/platforms/with-node.mjs 24 build/stryker/node_modules/.bin/stryker run test/mutation/stryker.config.mjs \
+ *     --mutate src/gossip/process-heartbeat.ts:223-226 --testFiles test/gossip/members/addresses.test.ts
+ *
+ * Both options take a list with commas. Name only the nearest, fast test files: a survivor runs every test that covers
+ * it, so tests that form a whole cluster turn minutes into hours. Survivors and uncovered mutants are printed.
+ */
 export default {
   testRunner: 'vitest',
   vitest: { configFile: 'test/mutation/stryker-vitest.config.ts', related: false },

@@ -1,6 +1,13 @@
 /**
  * The operations that change a cluster, for the `sextet` commands, the test API, the lab and the simulation. Each holds
  * the lease (lease.ts), and repeats its round until nothing is left to do (operator.ts).
+ *
+ *   rule                                  files
+ *   one change at a time                  lease.ts, operator.ts, marks.ts
+ *   check before the first step           decisions.ts (shared with doctor), permissions.ts, room.ts, definitions.ts
+ *   send keys to the right address        addresses.ts
+ *   open a slot only while its keys move  groups.ts, reshard.ts
+ *   a replicated key survives a crash     unconfirmed.ts, handoff.ts
  */
 import type { Endpoint } from '../net/access.js';
 import { type FailoverMode, type Promotion, promoteAndReopen } from './failover.js';
