@@ -7,6 +7,17 @@
  *
  * The build puts each module into a file of its own, which is loaded when one of its functions is first called. So a
  * `BuiltinModule` consists of plain data and functions only.
+ *
+ * - Boundary: A module brings its own settings, profile rows and ACL categories. A lint rule keeps their names out of
+ *   `src/node` and `src/commands`.
+ * - Values: All module types share the kind `MODULE`. They are saved, loaded and freed in steps.
+ * - Key changes: `src/keyspace/key-feed.ts` reports writes, removals, loaded keys, dropped slots, flushes and swaps. It
+ *   is null while nothing listens.
+ * - State outside keys: It is stored in aux records before the keys (`src/persistence/module-aux.ts`), so a load builds
+ *   an index as the keys arrive. The module converts the records to commands for an AOF without a preamble, `sextet
+ *   copy` and `restore()`.
+ * - Cluster-wide commands: `src/modules/shards/shards.ts` lets a command ask all shards, over connections of its own to
+ *   their bus ports. `gather.ts` is the protocol, a state machine without I/O.
  */
 import type { ByteLink, Host, LinkEvents, LogLevel } from '../base/host.js';
 import type { ModuleName } from '../base/modules.js';

@@ -48,7 +48,7 @@ test('CONFORMANCE.md has the counts of each suite, the part that runs it, and wh
 test('CONFORMANCE.md counts the tests of redis-cli and the patches', () => {
   const ofClient = [...list('real-spawned').keys()].filter((name) => name.startsWith('integration/redis-cli ::'));
   expect(page).toContain(`all ${ofClient.length} tests of \`integration/redis-cli\``);
-  expect(page.match(/^\d+\. /gm)).toHaveLength(HARNESS_CHANGES.length);
+  expect(page.replace(/\s+/g, ' ')).toContain(`That harness has ${HARNESS_CHANGES.length} patches`);
 });
 
 test('the README repeats the counts of Redis 7.0', () => {

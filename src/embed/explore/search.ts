@@ -6,6 +6,9 @@
  * A reset does not reach the application's clients. After a case they may be reconnecting, have commands to resend,
  * or have an outdated slot map. To recover, the function runs without faults until it passes, so that no case fails
  * because of an earlier one.
+ *
+ * With `together`, schedule/search.ts chooses the cases. In each run, gate.ts and relayed.ts of that directory hold the
+ * traffic, senders.ts attributes it to the actors, scheduler.ts chooses the next step, and runner.ts performs it.
  */
 import { realMonotonicMs } from '../../server/real-timers.js';
 import { counted } from '../../tools/user-error.js';

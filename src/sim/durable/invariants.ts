@@ -3,6 +3,11 @@
  *
  * A *copy* is one node's data. It gets a new ID when it may have lost a write, and it is *listed* while the shard's
  * record names that ID.
+ *
+ * The faults are partitions, link resets, pauses, slow fsyncs, full disks, clock jumps, kills, crashes at I/O steps,
+ * lost files, and power failures and shutdowns of one or all nodes. An operator adds nodes, moves slots, and sends
+ * FAILOVER, BUMPEPOCH, REPLICATE, FORGET, RESET and, in a fifth of the runs, TAKEOVER. Many faults strike just after a
+ * vote, a new record or a step of a handoff.
  */
 export const INVARIANTS = {
   /** Each key's history is linearizable. A command with an error reply has not run. One without a reply may have. */
