@@ -126,6 +126,8 @@ async function leakingKeys(programs: Record<string, (n: number) => string[]>) {
 
 const withGroup = (n: number, ...lines: string[]) => [...(n === 1 ? ['XGROUP CREATE K g $ MKSTREAM'] : []), ...lines];
 const numbers = (from: number, to: number) => Array.from({ length: to - from }, (_, i) => from + i);
+/** Reaches a new maximum between any two samples, as random numbers do in one search of 60. */
+const randomLooking = (n: number) => (n % 5 === 0 ? n * 100 : n);
 
 test.each<Record<string, (n: number) => string[]>>([
   {
@@ -137,6 +139,7 @@ test.each<Record<string, (n: number) => string[]>>([
     rewritten: (n) => [`SET K ${numbers(0, n)}`],
     sometimes: (n) => (n % 3 === 0 ? ['APPEND K line'] : []),
     bitmap: (n) => [`SETBIT K ${n * 100} 1`],
+    uneven: (n) => [`APPEND K ${'x'.repeat(n === 15 ? 5000 : 40)}`],
   },
   {
     json: (n) => ['JSON.SET K $ {"a":[]} NX', `JSON.ARRAPPEND K $.a ${n}`],
@@ -177,6 +180,8 @@ test('a value of any type that has a limit is no leak', async () => {
     counters: (n) => [`SET K ${[n * 4, n * 5, n * 7]}`],
     replaced: (n) => [`SET K ${'x'.repeat(n % 2 === 0 ? n * 10 : 5)}`],
     lastTwenty: (n) => [`SET K ${numbers(Math.max(0, n - 20), n).map((id) => `event-number-${id}`)}`],
+    active: (n) => [`SETBIT K ${randomLooking(n)} 1`],
+    levels: (n) => [`BITFIELD K SET u8 #${randomLooking(n)} 1`],
     expiring: () => ['APPEND K line', 'EXPIRE K 600'],
     visitors: (n) => [`PFADD K ${n}`],
     json: () => ['JSON.SET K $ {"n":0} NX', 'JSON.NUMINCRBY K $.n 7'],

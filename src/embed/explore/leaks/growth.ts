@@ -63,7 +63,9 @@ function rises({ counts }: Growth): boolean {
 /** A value that has reached its limit can still gain a few bytes, but far fewer than while it was filling. */
 function risesSteadily({ counts }: Growth): boolean {
   const gains = counts.slice(1).map((count, i) => count - counts[i]!);
-  return gains.every((gain) => gain >= Math.max(MIN_BYTES, gains[0]! / 10));
+  // One large entry can inflate the first gain. The first count, from twice as many runs, is a second estimate.
+  const whileFilling = Math.min(gains[0]!, counts[0]! / 2);
+  return gains.every((gain) => gain >= Math.max(MIN_BYTES, whileFilling / 10));
 }
 
 function gainOf({ counts }: Growth): number {

@@ -14,8 +14,8 @@ import { Run } from '../run.js';
 import { ScheduleRunner } from '../schedule/runner.js';
 import type { Target } from '../target.js';
 import { type Growth, growthIn, sampledRuns } from './growth.js';
+import { KeyUses } from './key-uses.js';
 import { ListenerWatch } from './listeners.js';
-import { TrimWatch } from './trims.js';
 import { RESOURCES, Usage } from './usage.js';
 import { Variation } from './variation.js';
 
@@ -34,7 +34,7 @@ export class LeakSearch {
   private readonly runs: number;
   private readonly rules: readonly string[];
   private readonly samples: Usage[] = [];
-  private readonly trims = new TrimWatch();
+  private readonly uses = new KeyUses();
   private commands = 0;
   private repeatsKeys = false;
 
@@ -66,7 +66,7 @@ export class LeakSearch {
       return this.conclude(growthIn(this.samples), backlogs);
     } finally {
       listeners.close();
-      this.trims.close();
+      this.uses.close();
     }
   }
 
@@ -93,7 +93,7 @@ export class LeakSearch {
       const run = new Run(null);
       target.checkOwned();
       target.setFilter((node, request, client) => {
-        this.trims.watch(node);
+        this.uses.watch(node);
         return run.filter(node, request, client);
       });
       const actors = new ScheduleRunner(target.servers);
@@ -121,7 +121,7 @@ export class LeakSearch {
   private async sample(listeners: ListenerWatch, onlyKeys?: ReadonlySet<string>): Promise<Usage> {
     await flushLoopback();
     this.target.checkOwned();
-    const usage = new Usage(this.trims, onlyKeys);
+    const usage = new Usage(this.uses, onlyKeys);
     for (const server of this.target.servers)
       if (server.isActive) await server.withAdminConnection((runner) => usage.addServer(runner));
     listeners.addTo(usage);

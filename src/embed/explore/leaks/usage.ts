@@ -2,8 +2,8 @@
 import { keyCountsOf, parseInfo } from '../../../client/info.js';
 import { patternsOf } from '../../check/key-patterns.js';
 import { applicationClients, bytesOf, type CommandRunner, listOf } from '../../connection.js';
+import type { KeyUses } from './key-uses.js';
 import { NO_TTL, sizeOf } from './sizes.js';
-import type { TrimWatch } from './trims.js';
 
 export const RESOURCES = {
   keys: { title: 'Keys without a TTL', advice: 'Delete them, or give them a TTL.' },
@@ -38,10 +38,12 @@ const KEY_CHANGED = /WRONGTYPE|no such key|not found|does not exist/;
 /** What the application holds at one moment. */
 export class Usage {
   readonly groups = new Map<string, Group>();
+  /** The IDs of the groups that measure a bitmap. */
+  readonly bitmaps = new Set<string>();
   private hasFieldTtls = false;
 
   constructor(
-    private readonly trims: TrimWatch,
+    private readonly uses: KeyUses,
     /** If given, other keys are skipped. */
     private readonly onlyKeys?: ReadonlySet<string>,
   ) {}
@@ -52,6 +54,7 @@ export class Usage {
     const id = isPerKey(resource) ? `${resource} ${database} ${name}` : `${resource} ${pattern}`;
     if (!this.groups.has(id)) this.groups.set(id, { resource, pattern, example: name, count: 0 });
     this.groups.get(id)!.count += count;
+    if (resource === 'bytes' && this.uses.has('bitmap', database, name)) this.bitmaps.add(id);
   }
 
   /** Changes the selected database of `runner`. */
@@ -85,7 +88,7 @@ export class Usage {
   private async addKey(runner: CommandRunner, database: number, key: Buffer): Promise<void> {
     const name = bytesOf(key);
     if (this.onlyKeys?.has(name) === false || Number(await runner.execute(['PTTL', key])) !== NO_TTL) return;
-    const limits = { isTrimmed: this.trims.has(database, name), hasFieldTtls: this.hasFieldTtls };
+    const limits = { isTrimmed: this.uses.has('trimmed', database, name), hasFieldTtls: this.hasFieldTtls };
     const size = await sizeOf(runner, key, limits).catch((error: Error) => {
       if (!KEY_CHANGED.test(error.message)) throw error;
       return null;

@@ -1,6 +1,9 @@
 /**
  * Tells a value that grows from one that each run replaces with another of a different length. The four samples of
  * such a value rise by chance in one search of 24, so the suspects are also measured after every run in between.
+ *
+ * A bitmap is as long as its highest offset. With random offsets, its samples rise in one search of 60, so a bitmap
+ * counts only if it grows in every run.
  */
 import type { Usage } from './usage.js';
 
@@ -8,7 +11,7 @@ import type { Usage } from './usage.js';
 const RUNS_PER_FALL = 6;
 
 export class Variation {
-  private readonly suspects = new Map<string, { name: string; bytes: number; falls: number }>();
+  private readonly suspects = new Map<string, { name: string; bytes: number; rises: number; falls: number }>();
 
   /** `runs` is the number of runs that follow the second sample. */
   constructor(
@@ -18,7 +21,7 @@ export class Variation {
   ) {
     for (const [id, { resource, example, count }] of second.groups)
       if (resource === 'bytes' && count > (first.groups.get(id)?.count ?? 0))
-        this.suspects.set(id, { name: example, bytes: count, falls: 0 });
+        this.suspects.set(id, { name: example, bytes: count, rises: 0, falls: 0 });
   }
 
   get keys(): Set<string> {
@@ -28,12 +31,14 @@ export class Variation {
   observe({ groups }: Usage): void {
     for (const [id, suspect] of this.suspects) {
       const bytes = groups.get(id)?.count ?? 0;
+      if (bytes > suspect.bytes) suspect.rises++;
       if (bytes < suspect.bytes) suspect.falls++;
       suspect.bytes = bytes;
     }
   }
 
-  removeVarying({ groups }: Usage): void {
-    for (const [id, { falls }] of this.suspects) if (falls * RUNS_PER_FALL > this.runs) groups.delete(id);
+  removeVarying({ groups, bitmaps }: Usage): void {
+    for (const [id, { rises, falls }] of this.suspects)
+      if (bitmaps.has(id) ? rises < this.runs : falls * RUNS_PER_FALL > this.runs) groups.delete(id);
   }
 }
