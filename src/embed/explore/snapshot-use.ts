@@ -5,6 +5,7 @@
  * Runners have no public interface for this. The source text shows a direct call in any runner. In Vitest and Jest,
  * every matcher also calls `match` of the test file's snapshot state, which shows a call in a helper.
  */
+import { AssertionError } from 'node:assert';
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { SextetError } from '../error.js';
 
@@ -13,10 +14,18 @@ interface Match {
   readonly inlineSnapshot?: string;
   /** Vitest's `toMatchFileSnapshot`. */
   readonly rawSnapshot?: { readonly content?: string };
+  /** Keeps Jest from counting a mismatch against the test file. */
+  readonly testFailing?: boolean;
+}
+
+interface MatchResult {
+  readonly pass: boolean;
+  readonly actual?: string;
+  readonly expected?: string;
 }
 
 interface SnapshotState {
-  match(options: Match): unknown;
+  match(options: Match): MatchResult;
   _updateSnapshot: string;
 }
 
@@ -34,16 +43,17 @@ export async function withoutNewSnapshots<T>(
   const source = functions.filter((each) => typeof each === 'function').join('\n');
   const matcher = RECORDING_CALL.exec(source.replace(COMMENTS, ''))?.[1];
   if (matcher !== undefined) throw refusal(`${matcher}()`);
-  const expectState = Reflect.get(globals, VITEST_EXPECT)?.getState?.() ?? Reflect.get(globals, JEST_MATCHERS)?.state;
-  return expectState?.snapshotState ? withGuard(expectState.snapshotState, search) : search();
+  const vitestState = Reflect.get(globals, VITEST_EXPECT)?.getState?.();
+  const state = (vitestState ?? Reflect.get(globals, JEST_MATCHERS)?.state)?.snapshotState;
+  return state ? withGuard(state, vitestState === undefined, search) : search();
 }
 
-async function withGuard<T>(state: SnapshotState, search: () => Promise<T>): Promise<T> {
+async function withGuard<T>(state: SnapshotState, isJest: boolean, search: () => Promise<T>): Promise<T> {
   // Concurrent tests share the state, and may take snapshots of their own.
   const inSearch = new AsyncLocalStorage<true>();
   const { match } = state;
   let refused: SextetError | null = null;
-  const guarded = (options: Match): unknown => {
+  const guarded = (options: Match): MatchResult => {
     if (inSearch.getStore() === undefined) return match.call(state, options);
     if ((options.inlineSnapshot ?? options.rawSnapshot?.content) === undefined) {
       const isFixed = options.isInline || options.rawSnapshot !== undefined;
@@ -53,7 +63,7 @@ async function withGuard<T>(state: SnapshotState, search: () => Promise<T>): Pro
     const mode = state._updateSnapshot;
     state._updateSnapshot = 'none'; // --update would store the result of a faulty case
     try {
-      return match.call(state, options);
+      return isJest ? orThrow(match.call(state, { ...options, testFailing: true })) : match.call(state, options);
     } finally {
       state._updateSnapshot = mode;
     }
@@ -65,6 +75,14 @@ async function withGuard<T>(state: SnapshotState, search: () => Promise<T>): Pro
     if (state.match === guarded) state.match = match;
     if (refused !== null) throw refused;
   });
+}
+
+/** Jest reports a mismatch only after the test has ended, so the search would take the case for a success. */
+function orThrow(result: MatchResult): MatchResult {
+  if (result.pass) return result;
+  const { actual, expected } = result;
+  const message = `The inline snapshot does not match.\n\nExpected: ${expected}\nReceived: ${actual}`;
+  throw new AssertionError({ message, actual, expected });
 }
 
 function refusal(subject: string): SextetError {

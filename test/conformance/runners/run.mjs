@@ -27,8 +27,8 @@ const RUNS = [
   // name                 fake   tests  arguments of node; a program is in node_modules
   ['Vitest',              false, 13,    'vitest/vitest.mjs run --maxWorkers=1'],
   ['Vitest',              true,  14,    'vitest/vitest.mjs run --maxWorkers=1'],
-  ['Jest',                false, 13,    'jest/bin/jest.js --runInBand'],
-  ['Jest',                true,  14,    'jest/bin/jest.js --runInBand'],
+  ['Jest',                false, 14,    'jest/bin/jest.js --runInBand'],
+  ['Jest',                true,  15,    'jest/bin/jest.js --runInBand'],
   ['node:test',           false, 9,     '--test --test-reporter=tap node/scenarios.test.cjs'],
   ['node:test',           true,  10,    '--test --test-reporter=tap node/scenarios.test.cjs'],
   ['Mocha',               false, 12,    `${MOCHA} --require sextet/mocha mocha`],
