@@ -3,7 +3,7 @@
  *
  *    soon       by the next tick or reply ──┐
  *    written    appended now ───────────────┼──▶ nodes.conf.log ──background fsync──▶ checkpoint to nodes.conf
- *    durable    appended now and synced ────┘                     (`syncedUpTo`)       at most ten times a second
+ *    durable    appended now and synced ────┘                     (`syncedUpTo`)
  *
  * A checkpoint overwrites nodes.conf in place, as Redis does, so that links, mounts and locks on the file stay valid. A
  * crash can leave that write incomplete, so a checkpoint starts only after the same state has been synced to the log. A
