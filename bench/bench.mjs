@@ -27,7 +27,7 @@
  *    sentinel           failover times                    modules          JSON and Bloom, beside the real modules
  *    proxy              beside nutcracker                 copy             beside a replica's full sync
  *    client             the CPU time of the redis-cli shim
- *    resharding         moving slots with redis-cli --cluster reshard
+ *    resharding         redis-cli --cluster on seven nodes: create, check, add-node, rebalance and del-node
  *    rebalance          `sextet rebalance` onto a fourth primary, beside redis-cli
  *    restart            `sextet up` on an existing directory, beside six restarted nodes of Redis
  *    reshard-clients    the errors and the longest wait of clients under both tools

@@ -1,62 +1,71 @@
 /**
- * The time per slot of `redis-cli --cluster reshard` on three new primaries, beside Redis 7.0. Each round moves the
- * slots to the second node and back. The first move is also shown alone, because it runs before V8 has optimized it.
+ * The times of `redis-cli --cluster` on new nodes, beside Redis 7.0. As in the tutorials, six nodes with an AOF form a
+ * cluster, and then give a quarter of their slots to a seventh.
  */
 import assert from 'node:assert/strict';
-import { spawnSync } from 'node:child_process';
+import { Cluster } from 'ioredis';
 import { addressOf, manageOk } from '../test/conformance/cluster/managed.mjs';
 import { withTempDir } from '../test/conformance/cluster/nodes.mjs';
-import { startCluster, untilAgreed } from '../test/support/cluster.mjs';
+import { startNodes, untilAgreed } from '../test/support/cluster.mjs';
 import { cpuTicks } from '../test/support/process-stats.mjs';
+import { until } from '../test/support/until.mjs';
 import { fixed, median } from './numbers.mjs';
 
-const SLOTS = 500;
-const KEYS_PER_SLOT = 5;
-const TICK_MS = 10;
+const KEY_COUNTS = [1000, 300_000];
+const TICKS_PER_SECOND = 100;
 
-/** Sends the keys of all slots to the first node, which stores those of its own. */
-async function fill(node) {
-  const commands = Array.from({ length: 16_384 * KEYS_PER_SLOT }, (_, i) => `SET key:${i} ${'x'.repeat(100)}\r\n`);
-  spawnSync('redis-cli', ['-p', String(node.port), '--pipe'], {
-    input: commands.join(''),
-    stdio: ['pipe', 'ignore', 'ignore'],
-  });
-  assert((await node.call('DBSIZE')) > SLOTS * KEYS_PER_SLOT);
+async function fill(nodes, keys) {
+  const client = new Cluster([{ host: '127.0.0.1', port: nodes[0].port }]);
+  for (let first = 0; first < keys; first += 1000)
+    await Promise.all(Array.from({ length: 1000 }, (_, i) => client.set(`key:${first + i}`, 'x'.repeat(100))));
+  client.disconnect();
+  const isLinked = async (node) => (await node.field('replication', 'master_link_status')) !== 'down';
+  for (const node of nodes) await until(() => isLinked(node));
 }
 
-async function timeOneMove(nodes, from, to) {
-  await untilAgreed(nodes);
-  const cpuMs = () => nodes.reduce((total, { server }) => total + cpuTicks(server.pid), 0) * TICK_MS;
-  const [cpuBefore, startedAt] = [cpuMs(), performance.now()];
-  const args = ['--cluster-from', from.id, '--cluster-to', to.id, '--cluster-slots', String(SLOTS), '--cluster-yes'];
-  await manageOk(['reshard', addressOf(to), ...args]);
-  return { ms: (performance.now() - startedAt) / SLOTS, cpuMs: (cpuMs() - cpuBefore) / SLOTS };
-}
-
-export function measureResharding({ rounds }, verdicts) {
+/** Returns the seconds of each command, and as `CPU` those that all nodes spend on the rebalance. */
+export function timeCommands(keys, options) {
   return withTempDir(async (dir) => {
-    const clusters = [];
-    for (const kind of ['ours', 'real']) {
-      const { nodes } = await startCluster({ primaries: 3, kind, dir });
-      await fill(nodes[0]);
-      clusters.push({ nodes, moves: [] });
-    }
-    for (let move = 0; move < rounds * 2; move++)
-      for (const { nodes, moves } of clusters)
-        moves.push(await timeOneMove(nodes, nodes[move % 2], nodes[1 - (move % 2)]));
-    await Promise.all(clusters.flatMap(({ nodes }) => nodes.map(({ server }) => server.stop())));
-    const [ours, real] = clusters.map(({ moves }) => ({
-      first: moves[0].ms,
-      median: median(moves.map(({ ms }) => ms)),
-      CPU: median(moves.map(({ cpuMs }) => cpuMs)),
-    }));
-    console.log(`\nresharding ${SLOTS} slots of about ${KEYS_PER_SLOT} keys, in ms per slot`);
-    for (const [name, ms] of Object.entries(ours)) {
-      const verdict = name === 'median' ? verdicts.judge('resharding', '', ms / real[name]) : '';
-      console.log(
-        `${name.padEnd(7)} sextet ${fixed(ms)}, Redis ${fixed(real[name])}: ${fixed(ms / real[name])} ${verdict}`,
-      );
-    }
-    return { ours, real };
+    const nodes = await startNodes(Array(7).fill({}), { ...options, dir, config: { appendonly: 'yes' } });
+    const [six, added, entry] = [nodes.slice(0, 6), nodes[6], addressOf(nodes[0])];
+    const cpuSeconds = () => nodes.reduce((sum, { server }) => sum + cpuTicks(server.pid), 0) / TICKS_PER_SECOND;
+    const seconds = {};
+    const time = async (command, ...args) => {
+      const startedAt = performance.now();
+      await manageOk([command, ...args]);
+      seconds[command] = (performance.now() - startedAt) / 1000;
+    };
+    await time('create', ...six.map(addressOf), '--cluster-replicas', '1', '--cluster-yes');
+    await untilAgreed(six);
+    await fill(six, keys);
+    await time('check', entry);
+    await time('add-node', addressOf(added), entry);
+    await untilAgreed(nodes);
+    const cpuBefore = cpuSeconds();
+    await time('rebalance', entry, '--cluster-use-empty-masters');
+    seconds.CPU = cpuSeconds() - cpuBefore;
+    assert((await added.call('DBSIZE')) > keys / 5);
+    await untilAgreed(nodes);
+    await time('del-node', entry, nodes[5].id);
+    await Promise.all(nodes.map(({ server }) => server.stop()));
+    return seconds;
   });
+}
+
+export async function measureResharding({ rounds }, verdicts) {
+  const results = {};
+  for (const keys of KEY_COUNTS) {
+    const runs = { ours: [], real: [] };
+    for (let round = 0; round < rounds; round++)
+      for (const kind of Object.keys(runs)) runs[kind].push(await timeCommands(keys, { kind }));
+    console.log(`\nredis-cli --cluster with ${keys} keys, in seconds`);
+    results[keys] = {};
+    for (const name of Object.keys(runs.ours[0])) {
+      const [ours, real] = Object.values(runs).map((all) => median(all.map((seconds) => seconds[name])));
+      const verdict = name === 'rebalance' ? verdicts.judge('resharding', `${keys} keys`, ours / real) : '';
+      console.log(`${name.padEnd(10)} sextet ${fixed(ours)}, Redis ${fixed(real)}: ${fixed(ours / real)} ${verdict}`);
+      results[keys][name] = { ours, real };
+    }
+  }
+  return results;
 }

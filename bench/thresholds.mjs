@@ -78,7 +78,7 @@ const THRESHOLDS = [
   ['slot migration',           null,    1.2,   'time to move 4,096 slots under load, ours / valkey'],
   ['rebalance few keys',       null,    0.5,   'time with 1,000 keys, ours / redis-cli on redis'],
   ['rebalance many keys',      null,    1.0,   'time with 300,000 keys, ours / redis-cli on redis'],
-  ['resharding',               null,    1.0,   'time of redis-cli --cluster reshard, ours / redis'],
+  ['resharding',               null,    1.0,   'time of redis-cli --cluster rebalance, ours / redis'],
   ['field expiry stall',       null,    5,     'ms of the slowest reply while hash fields expire'],
   ['copy',                     null,    1.5,   'time of sextet copy / time of a full sync, between two redis'],
   ['load time',                null,    1.3,   'from start until all keys are loaded, ours / redis'],

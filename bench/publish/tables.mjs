@@ -37,6 +37,7 @@ export const PUBLISHED = {
   durable: '--rounds 3 --scale 0.5',
   proxy: '--rounds 3 --scale 0.3',
   copy: '--keys 2000000 --rounds 1',
+  resharding: '--rounds 3',
   rebalance: '--rounds 3',
   restart: '--rounds 5',
   'reshard-clients': '',
@@ -56,6 +57,7 @@ export const SEPARATE_TABLES = {
   'hard-cases': ['hard-cases'],
   shapes: ['shapes'],
   search: ['search', 'vectors'],
+  resharding: ['resharding'],
   changes: ['rebalance', 'restart'],
   'reshard-clients': ['reshard-clients'],
 };
@@ -354,6 +356,20 @@ function others({ modules, proxy, copy: { figures: copy } }) {
   );
 }
 
+function resharding({ resharding: { figures } }) {
+  const cells = (title, { ours, real }) => [title, significant(ours), significant(real), fixed(ours / real)];
+  const sizes = Object.entries(figures).map(([keys, times]) => [`${thousands(Number(keys))} keys`, times]);
+  const [, largest] = sizes.at(-1);
+  return table(
+    ['Seconds', 'sextet', 'Redis', 'Ratio'],
+    [
+      ...sizes.map(([size, times]) => cells(`\`rebalance\`, ${size}`, times.rebalance)),
+      ...sizes.map(([size, times]) => cells(`CPU time of all nodes, ${size}`, times.CPU)),
+      ...['create', 'check', 'add-node', 'del-node'].map((name) => cells(`\`${name}\``, largest[name])),
+    ],
+  );
+}
+
 function changes({ rebalance, restart }) {
   const cells = (title, { ours, real }, unit = 1) => [
     title,
@@ -417,6 +433,7 @@ export const TABLES = {
   search,
   durability,
   changes,
+  resharding,
   'reshard-clients': reshardClients,
   others,
 };
