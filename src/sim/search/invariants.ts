@@ -1,4 +1,6 @@
 /** The invariants of Search in a cluster. They read the nodes directly. */
+import { HITS } from '../../modules/search/cluster/hits.js';
+import { answerPart } from '../../modules/search/cluster/parts.js';
 import type { PartQuestion } from '../../modules/search/cluster/questions.js';
 import type { Search } from '../../modules/search/search.js';
 import type { Node } from '../../node/node.js';
@@ -89,7 +91,8 @@ function localHits(search: Search, index: string, query: string): string {
     profile: null,
     settings: {},
   };
-  const answer = search.cluster.answer(question, { hasSlot: null, mayRead: null });
+  // Unlike a shard's answer, this call finishes an index that is still being built instead of waiting for it.
+  const answer = answerPart(search, HITS, question, { hasSlot: null, mayRead: null });
   return JSON.stringify(answer, ['error', 'value', 'total', 'hits', 'key', 'score']);
 }
 

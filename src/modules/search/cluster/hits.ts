@@ -80,7 +80,7 @@ function planOf({ search, args, resp }: PartContext): SearchPlan {
 }
 
 /** `k` is infinite without KNN. With it, a shard returns all its neighbors, because any of them may be on the page. */
-const HITS: Part<ShardHits> = {
+export const HITS: Part<ShardHits> = {
   name: 'hits',
   run(context) {
     const { search, args, resp, scope, keys } = context;
