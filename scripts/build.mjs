@@ -17,6 +17,7 @@
  * `vm.Script`, which takes the code cache, cannot run ES modules. src/server/bundle/loader.ts describes their layout.
  *
  * `npm ci --omit=dev` also runs this script, without esbuild. It then leaves `dist/` unchanged and succeeds.
+ * `npm pack` fails in that case if nothing is built, because its tarball would install and then not run.
  *
  * Files are written under a temporary name and then renamed, so concurrent builds never see a partial file.
  */
@@ -176,7 +177,8 @@ function reportMissingEsbuild() {
   const isBuilt = Object.keys(PROGRAMS).every((name) => existsSync(join(DIST, `${name}.cjs`)));
   const outcome = isBuilt ? 'dist/ is left unchanged' : 'nothing was built';
   warn(`esbuild is not installed, so ${outcome}. To build: ${howToBuild()}`);
-  return process.env.npm_lifecycle_event === 'prepare' ? 0 : 1;
+  const isUnusablePackage = !isBuilt && ['pack', 'publish'].includes(process.env.npm_command);
+  return process.env.npm_lifecycle_event === 'prepare' && !isUnusablePackage ? 0 : 1;
 }
 
 const esbuild = await import('esbuild').catch(() => null);

@@ -172,6 +172,9 @@ test('without a build, the programs print one line that explains how to build th
   const built = run(bare, process.execPath, join(bare, 'scripts', 'build.mjs'));
   expect(built.err).toMatch(/^build: esbuild is not installed, .*: run "npm ci --include=dev" in .*\n$/);
   expect(built.code).toBe(1);
+  const packed = run(bare, 'npm', 'pack', '--offline');
+  expect(packed).toMatchObject({ code: 1, err: expect.stringContaining('run "npm ci --include=dev"') });
+  expect(run(bare, 'npm', 'run', 'prepare').code).toBe(0); // as in `npm ci --omit=dev`
   rmSync(join(bare, 'scripts'), { recursive: true });
   const fromGit = run(parentDir, process.execPath, join(bare, 'bin', 'sextet-server.js'));
   expect(fromGit.err).toMatch(/^sextet: dist\/server.cjs is missing: .* without --ignore-scripts\n$/);
