@@ -94,7 +94,7 @@ interface Job {
   readonly options: UpOptions & LikeSettings & Removal;
   readonly fileKeys: readonly string[] | undefined;
   readonly dir: ClusterDirectory;
-  readonly layout: Pick<StartOptions, 'nodes' | 'replicas' | 'ports' | 'avoidPorts'>;
+  readonly layout: Pick<StartOptions, 'nodes' | 'replicas' | 'ports' | 'avoidPorts' | 'optionsFromFile'>;
 }
 
 interface Claimed extends Job {
@@ -141,7 +141,7 @@ async function runUp(given: UpOptions, terminal: Terminal, root: string): Promis
 
 /** Checks the options against each other and against the directory. */
 function jobOf(deployment: Deployment<UpOptions>, earlier: readonly Deployment<UpOptions>[], terminal: Terminal): Job {
-  const { name, options: given, keys, otherPorts = [] } = deployment;
+  const { name, options: given, keys, otherPorts = [], optionsFromFile = [] } = deployment;
   const stated = applyLike(given, !given.noRest && !given.sentinel, terminal);
   checkDeployment(stated);
   const dir = new ClusterDirectory(stated.dir);
@@ -155,7 +155,7 @@ function jobOf(deployment: Deployment<UpOptions>, earlier: readonly Deployment<U
   const defaults = earlier
     .filter(({ options }) => (options.port ?? options.ports) === null && dir.describe() === null)
     .map(({ isCluster }) => (isCluster ? DEFAULT_PORT : DEFAULT_STANDALONE_PORT));
-  const layout = { ...layoutOf(options, name, dir), avoidPorts: [...otherPorts, ...defaults] };
+  const layout = { ...layoutOf(options, name, dir), avoidPorts: [...otherPorts, ...defaults], optionsFromFile };
   return { name, options, fileKeys: keys?.inFile, dir, layout };
 }
 

@@ -121,6 +121,23 @@ describe('sextet.toml', () => {
 
   // biome-ignore format: a table
   test.each([
+    ['cli cahce get a',         /no deployment "cahce". Did you mean cache\?$/],
+    ['node kill clustr node-1', /no deployment "clustr". Did you mean cluster\?$/],
+    ['doctor Cache',            /no deployment "Cache". Did you mean cache\?$/],
+    ['node start 7009',         /^No deployment of sextet.toml has a node on port 7009\. Its deployments are/],
+    ['cli get cahce',           /several deployments that fit/],
+    ['cli expire a 7009',       /several deployments that fit/],
+  ])('%s names the argument that selects no deployment', (line, message) =>
+    expect(() => directoryOf(parse(line, FILE))).toThrow(message),
+  );
+
+  test('does not take a command or an action for a misspelled deployment', () => {
+    for (const line of ['node stop node-1', 'cli set a 1'])
+      expect(() => directoryOf(parse(line, '[shop]\n[sets]'))).toThrow('several deployments that fit');
+  });
+
+  // biome-ignore format: a table
+  test.each([
     ['up cahce',             /no deployment "cahce". Did you mean cache\?/],
     ['down redis',           /no deployment "redis". Its deployments are cluster, cache/],
     ['exec cahce -- true',   /Did you mean cache\?/],

@@ -40,6 +40,8 @@ export interface Selection<Options = unknown> {
   readonly parent: string;
   /** The arguments that may be nodes. */
   readonly references: readonly string[];
+  /** The arguments that may have been meant as the name of a deployment. */
+  readonly possibleNames: readonly string[];
   readonly takesNames: boolean;
   /** Set if the file is invalid. Only a command that needs a deployment fails. */
   readonly problem?: UsageError;
@@ -52,6 +54,8 @@ export interface Deployment<Options> {
   readonly isCluster?: boolean;
   /** The keys that the file sets, and those together with the flags. */
   readonly keys?: { readonly inFile: readonly string[]; readonly all: readonly string[] };
+  /** The options whose values come from the file, because no flag overrides them. */
+  readonly optionsFromFile?: readonly string[];
   /** The ports that the other deployments have named. */
   readonly otherPorts?: readonly number[];
   /** Returns the error for a problem with the options, with its line in the file. */
@@ -136,8 +140,19 @@ export function isNameAt(command: Subcommand, names: readonly string[], words: r
   const mayBeTypo = command.name === 'exec' ? words[i + 1] === '--' : ['status', 'logs'].includes(command.name);
   const meant = nearest(word.toLowerCase(), names);
   if (!isOnlyName && !(mayBeTypo && meant !== null)) return false;
+  throw unknownName(word, names);
+}
+
+function unknownName(word: string, names: readonly string[]): UsageError {
+  const meant = nearest(word.toLowerCase(), names);
   const advice = meant === null ? `Its deployments are ${names.join(', ')}` : `Did you mean ${meant}?`;
-  throw new UsageError(`${FILE_NAME} has no deployment "${word}". ${advice}`);
+  return new UsageError(`${FILE_NAME} has no deployment "${word}". ${advice}`);
+}
+
+function possibleNamesIn({ name, passesThrough }: Subcommand, { args }: Arguments): readonly string[] {
+  if (!TAKES_NAMES.has(name)) return [];
+  if (passesThrough) return args.slice(0, 1).filter((word) => !isCommandName(word.toLowerCase()));
+  return name === 'node' ? args.slice(1) : args; // skips the action
 }
 
 /** Returns the options of the command line with their `Selection`. `file` is an error if the file is invalid. */
@@ -155,7 +170,11 @@ export function select<Table extends OptionTable>(
     throw new UsageError('--dir selects a development server, and cannot be combined with a deployment');
   }
   const isOwnCluster = given !== undefined && (hasNodes(given) || new ClusterDirectory(given).isDevelopment);
-  const common = { references: command.passesThrough ? [] : line.args, takesNames: TAKES_NAMES.has(command.name) };
+  const common = {
+    references: command.passesThrough ? [] : line.args,
+    possibleNames: possibleNamesIn(command, line),
+    takesNames: TAKES_NAMES.has(command.name),
+  };
   if (file instanceof UsageError) {
     const selection = { ...common, names: [], deployments: [], parent: given ?? inherited, problem: file };
     return isOwnCluster && command.name !== 'up' ? options : { ...options, [SELECTION]: selection };
@@ -222,6 +241,7 @@ function deploymentsIn<Table extends OptionTable>(
     return {
       name,
       keys,
+      optionsFromFile: [...inFile.keys()].filter((flag) => !line.flags.has(flag)),
       options: optionsOf(command.options, { ...line, flags }, env),
       isCluster: !says('standalone') && !says('sentinel'),
       locate: (message: string) => file.locate(name, message),
@@ -305,6 +325,14 @@ export function onlyDirectoryOf(selection: Selection<{ dir: string }>, prefersCl
     if (fitting.length > 1 && fitting.some(fits)) fitting = fitting.filter(fits);
   const [only, ...others] = fitting;
   if (only !== undefined && others.length === 0) return new ClusterDirectory(only.options.dir);
+  const names = selection.deployments.map(({ name }) => name ?? '');
+  const typo = selection.possibleNames.find((word) => nearest(word.toLowerCase(), names) !== null);
+  if (typo !== undefined) throw unknownName(typo, names);
+  const port = selection.possibleNames.find((word) => /^\d+$/.test(word) && selection.references.includes(word));
+  if (port !== undefined && !selection.deployments.some(hasNode))
+    throw new UsageError(
+      `No deployment of ${FILE_NAME} has a node on port ${port}. Its deployments are ${names.join(', ')}`,
+    );
   throw new UsageError(
     `${FILE_NAME} has several deployments that fit: ${fitting.map(({ name }) => name).join(', ')}. ` +
       `Give ${selection.takesNames ? 'the name of one' : `the directory of one, as in --dir ${only?.options.dir}`}`,

@@ -37,6 +37,8 @@ export interface PortOptions {
   readonly noRest?: boolean;
   /** The ports that other deployments are about to use. */
   readonly avoidPorts?: readonly number[];
+  /** The options that sextet.toml has set. Their flags would apply to all of its deployments. */
+  readonly optionsFromFile?: readonly string[];
 }
 
 export interface Layout extends Shape {
@@ -77,7 +79,9 @@ export async function reservePorts(
     const taken = ports.find((port) => refused.includes(port)) ?? (await claims.take(ports, false))[0];
     if (taken === undefined) continue;
     const origin = isGiven ? '' : ` ${dir.displayPath} keeps the ports of an earlier ${option}.`;
-    throw new UserError(`${await describeTakenPort(taken)}${origin} Stop that process, or use another ${option}`);
+    const isFromFile = options.optionsFromFile?.includes(option);
+    const advice = isFromFile ? `change "${option.slice(2)}" in sextet.toml` : `use another ${option}`;
+    throw new UserError(`${await describeTakenPort(taken)}${origin} Stop that process, or ${advice}`);
   }
 
   const avoided = [...refused, ...(options.avoidPorts ?? [])];

@@ -147,7 +147,9 @@ test('a start that fails undoes the others, and leaves a running deployment alon
   await once(other, 'listening');
   write(server('old') + server('new') + server('busy', `port = ${other.address().port}`));
   ok('up --detach old');
-  expect(run('up --detach')).toMatchObject({ code: 1, err: expect.stringMatching(/sextet: \[busy\] .* in use/) });
+  const inUse = /sextet: \[busy\] .* in use.* change "port" in sextet.toml/;
+  expect(run('up --detach')).toMatchObject({ code: 1, err: expect.stringMatching(inUse) });
+  expect(run(`up --detach busy --port ${other.address().port}`).err).toContain('use another --port');
   expect(states()).toEqual(['ok', 'down', 'down']);
   expect(existsSync(join(cwd, 'sextet-data', 'new'))).toBe(false);
 }, 60_000);
