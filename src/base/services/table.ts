@@ -173,7 +173,7 @@ const RULES: readonly Rule[] = [
   { name: 'one-database', ...LIMIT, until: '8.2', kind: 'other-database', commands: ['select'],
     summary: 'has one database before Valkey 9', error: ERRORS.SELECT_IN_CLUSTER,
     cure: 'Use database 0 with a key prefix.' },
-  { name: 'redis-name', since: '8.0', kind: 'settings', summary: 'calls itself Redis in HELLO and INFO',
+  { name: 'redis-name', since: '8.0', kind: 'settings', summary: 'calls itself Redis in HELLO',
     ...documented('ParameterGroups.Engine'), values: { 'extended-redis-compatibility': 'yes' } },
 
   { name: 'json', kind: 'module', module: 'json', summary: 'includes JSON', ...documented('engine-versions') },
