@@ -67,6 +67,23 @@ describe.each([...PAGES, ...INTRODUCTIONS])('%s', (path) => {
   });
 });
 
+test('a packaged page says that a clone is needed before it names a script or a directory of the repository', () => {
+  const unpackaged = read('docs/.npmignore').split('\n');
+  const pages = PAGES.filter((path) => !/^bench|^CHANGELOG/.test(path) && !unpackaged.includes(path.slice(5)));
+  const inRepository = /npm run (conformance|bench|site|test:)|[` ](src|test|bench|scripts|project)\/\w/;
+  const unexplained = pages.flatMap((path) => {
+    const sections = read(path)
+      .replace(/<!--.*?-->/gs, '')
+      .split(/^## /m);
+    // The README is about both, so each of its sections has to say so.
+    const explains = (i: number) => sections.slice(path === 'README.md' ? i : 0, i + 1).join('');
+    const isUnexplained = (text: string, i: number) =>
+      inRepository.test(text) && !/\b(clone|repository)\b/.test(explains(i));
+    return sections.filter(isUnexplained).map((text) => `${path}: ${text.split('\n')[0]}`);
+  });
+  expect(unexplained).toEqual([]);
+});
+
 test('a link whose text is a file name leads to that file', () => {
   const links = PAGES.flatMap((path) => [...read(path).matchAll(/\[([\w-]+\.md)\]\(([^)#]+)/g)]);
   expect(links.filter(([, name, target]) => !target.endsWith(name)).map(([link]) => link)).toEqual([]);
