@@ -28,12 +28,15 @@ describe.each<[string, boolean]>([
       const writer = started(forks, ended);
       path = writer.path;
       expect(writer.pid === process.pid).toBe(!forks);
+      if (forks) process.kill(writer.pid, 'SIGSTOP'); // a child that keeps up would leave nothing queued
       const lent = Buffer.alloc(100_000); // reused for every write
       for (const part of PARTS) {
         lent.set(part);
         writer.write(lent.subarray(0, part.length));
       }
-      expect(writer.queuedBytes()).toBeGreaterThan(0);
+      const queued = writer.queuedBytes();
+      if (forks) process.kill(writer.pid, 'SIGCONT');
+      expect(queued).toBeGreaterThan(0);
       writer.finish();
     });
     expect(end).toEqual({ kind: 'done' });
