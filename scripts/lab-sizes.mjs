@@ -13,6 +13,7 @@ const ON_DEMAND = {
   lua: /^lua-|\.wasm$/,
   grader: /^grader-/,
   editor: /^code-editor-/,
+  rules: /^rule-sources-/,
 };
 
 /** Returns the bytes that every visit downloads, and the bytes of each part that is loaded on demand. */

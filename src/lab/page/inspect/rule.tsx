@@ -3,12 +3,10 @@
  * and the source code of the function that makes the decision, with the relevant line highlighted.
  */
 import { createContext, type JSX } from 'preact';
-import { useContext, useState } from 'preact/hooks';
+import { useContext, useEffect, useState } from 'preact/hooks';
 import { type Decider, type Rule, RULES, SPECIFICATION, type Subject } from '../../rules/reasons.js';
 import { Dialog } from '../dialog.js';
-
-/** Injected at build time by scripts/rule-code.mjs. */
-declare const RULE_CODE: Readonly<Record<Decider, { file: string; line: number; text: string }>>;
+import type { RuleSource } from './rule-sources.js';
 
 /** False during an exercise, because the source code would give the solution away. */
 export const ShowsRules = createContext(true);
@@ -33,7 +31,6 @@ export function RuleOf({ subject, reason }: { subject: Subject; reason: string }
 }
 
 function RuleText({ rule: [decider, passage, summary], reason }: { rule: Rule; reason: string }): JSX.Element {
-  const { file, line, text } = RULE_CODE[decider];
   return (
     <div class="rule-text">
       <p>{summary}</p>
@@ -42,6 +39,23 @@ function RuleText({ rule: [decider, passage, summary], reason }: { rule: Rule; r
           Redis Cluster specification: {labelOf(passage)}
         </a>
       </p>
+      <SourceCode decider={decider} reason={reason} />
+    </div>
+  );
+}
+
+function SourceCode({ decider, reason }: { decider: Decider; reason: string }): JSX.Element {
+  const [source, setSource] = useState<RuleSource | string>('Loading the source code…');
+  useEffect(() => {
+    import('./rule-sources.js').then(
+      ({ RULE_SOURCES }) => setSource(RULE_SOURCES[decider]),
+      () => setSource('The source code could not be downloaded. Check the connection, and reload the page.'),
+    );
+  }, [decider]);
+  if (typeof source === 'string') return <p class="muted">{source}</p>;
+  const { file, line, text } = source;
+  return (
+    <>
       <h3>
         Source code <span class="muted">{`${file}:${line}`}</span>
       </h3>
@@ -51,7 +65,7 @@ function RuleText({ rule: [decider, passage, summary], reason }: { rule: Rule; r
           <div key={`${at}`}>{gives(one, reason) ? <mark>{one}</mark> : one || ' '}</div>
         ))}
       </pre>
-    </div>
+    </>
   );
 }
 
