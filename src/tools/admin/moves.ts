@@ -30,6 +30,13 @@ export async function isCurrent(survey: Survey, nodes = survey.nodes.filter(isRe
   const waits = await Promise.all(primariesOf(survey).map(awaitRunningMoves));
   const views = survey.views.filter(({ viewer }) => nodes.some(({ id }) => id === viewer));
   if (!waits.includes(true) && layoutDisputesOf(views).length === 0) return true;
+  // A node that was down during a removal brings the removed one back, and no wait makes that one a member again.
+  const outsider = nodes.find(({ id }) => views.some(({ viewer, lines }) => viewer === id && lines.size === 1));
+  if (outsider !== undefined && nodes.length > 1)
+    throw new Refusal(
+      `${outsider.member.name} knows no other node, because it has left the cluster or has not joined it. ` +
+        'Remove it or add it, even if you have done so before',
+    );
   await waitForAgreement(nodes);
   return false;
 }

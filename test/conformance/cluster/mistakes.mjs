@@ -135,6 +135,25 @@ const CASES = {
     await scene.expectAllKeys();
   },
 
+  async 'a node that was down brings a removed one back'(scene) {
+    const [[a, absent], [b], [c], [leaving]] = await scene.form([2, 1, 1, 1], { owners: 3 });
+    await scene.fill(100);
+    await absent.call('CLUSTER', 'SAVECONFIG');
+    await absent.kill();
+    await scene.succeed(removal(leaving, a));
+    await absent.start();
+    await absent.untilSynced(a);
+    // Newer servers tell the returning node to forget the removed one, for a minute.
+    if (scene.kind === 'ours' || scene.kind === 'real') {
+      const rebalance = ['rebalance', absent.port, '--weight', `${b.port}=2`];
+      const { code, output } = await scene.launch(rebalance).ended;
+      expect(code === 1 && output.includes(`${leaving.port} knows no other node`), output);
+      await scene.succeed(removal(leaving, absent));
+    }
+    await scene.succeed(['rebalance', c.port, '--weight', `${b.port}=1.1`]);
+    await scene.expectAllKeys();
+  },
+
   async 'a forced failover to a replica that never synchronized'(scene) {
     const [[primary]] = await scene.form([1, 1]);
     await scene.fill(100);

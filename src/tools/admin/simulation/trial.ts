@@ -165,6 +165,9 @@ export class Trials {
         run = await world.run(operation.work);
     }
     if (fault !== null) await this.repair();
+    // A node that was down has brought a removed one back, and other commands ask the user to remove it again first.
+    const isBack = operation.name.startsWith('remove') && run.end?.error === null && !operation.isDone();
+    if (rival && isBack) run = await this.complete(operation, run);
     if (rival) await this.complete(rival.operation, rival.run);
     await this.complete(operation, run);
     if (rival === null || fault !== null || sim.violation !== null) return;
