@@ -138,7 +138,7 @@ await checks.check('the lab is one click from the first page, and links back', a
 await checks.check("a link in the teaching guide opens an exercise in the site's lab", async () => {
   await open('teaching.html');
   await page.getByRole('link', { name: 'Vote in an election' }).click();
-  assert.match(await page.getByRole('textbox', { name: 'Your code' }).inputValue(), /function grantVote/);
+  assert.match(await page.getByRole('textbox', { name: 'Your code' }).innerText(), /function grantVote/);
 });
 
 await checks.check('no script fails, and no request leaves the site', () => assert.deepEqual(errors, []));
