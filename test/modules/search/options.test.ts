@@ -16,6 +16,21 @@ test('WITHSCORES puts the score before each row of FT.AGGREGATE, and 0 before a 
   expect(aggregate('WITHSORTKEYS SORTBY 1 @n')).toContain('*2 %4 +score ,0.5 +sortkey $2 #1 +extra_attributes %1');
 });
 
+test.each([
+  ['oak ismissing(@u)', '1'],
+  ['oak ~ismissing(@u)', '2'],
+  ['oak (~ismissing(@u))=>{$weight:3}', '4'],
+  ['oak ~(oak=>{$weight:3})', '2'],
+  ['oak (~(oak=>{$weight:3}))=>{$weight:2}', '3'],
+  ['oak (~(~oak))=>{$weight:3}', '4'],
+])('the weight of an optional clause replaces that of its child: %s scores %s', (query, score) => {
+  const { call, raw } = startSearch('redis-7.0');
+  call('FT.CREATE i SCHEMA t TEXT u TEXT INDEXMISSING');
+  call('HSET a t oak');
+  const options = 'NOCONTENT VERBATIM SCORER DISMAX WITHSCORES DIALECT 3'.split(' ');
+  expect(words(raw('FT.SEARCH i', query, ...options))).toBe(`*3 :1 $1 a $1 ${score}`);
+});
+
 test('FT.SPELLCHECK skips an argument that it does not know', () => {
   const { call, raw } = startSearch('redis-8');
   call('FT.CREATE i SCHEMA t TEXT');

@@ -143,11 +143,7 @@ export class Execution {
           node.weight,
         );
       case 'optional':
-        return new Optional(
-          weighted(this.build(node.child), node.weight) ?? new EmptyIterator(),
-          this.all(),
-          'OPTIONAL',
-        );
+        return new Optional(this.build(node.child) ?? new EmptyIterator(), this.all(), 'OPTIONAL').reweigh(node.weight);
       case 'tag':
         return this.tags(node);
       case 'numeric': {

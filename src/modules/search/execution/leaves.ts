@@ -37,11 +37,11 @@ export class AllIterator extends DocumentIterator {
   }
 
   override score(scorer: Scorer): number {
-    return scorer.wildcard();
+    return scorer.wildcard(1);
   }
 
   override explain(scorer: Scorer): Explanation {
-    return scorer.explainWildcard();
+    return scorer.explainWildcard(1);
   }
 
   profile(): IteratorProfile {
@@ -67,7 +67,7 @@ export class TermIterator extends DocumentIterator {
     private readonly term: number,
     frequency: number,
   ) {
-    super(1, frequency);
+    super(type === 'MISSING' ? 0 : 1, frequency);
     this.cursor = new ListCursor(index.postings.pairs, term);
     this.hasFrequencies = !index.definition.noFreqs;
     this.hasPositions = type === 'TEXT' && !index.definition.noOffsets;
@@ -116,13 +116,13 @@ export class TermIterator extends DocumentIterator {
   }
 
   override score(scorer: Scorer): number {
-    if (this.type === 'MISSING') return scorer.constant(0, 1);
+    if (this.type === 'MISSING') return scorer.wildcard(this.weight);
     if (this.idf < 0) this.idf = scorer.idf(this.estimate);
     return scorer.term(this.weight, this.frequency(), this.idf);
   }
 
   override explain(scorer: Scorer): Explanation {
-    if (this.type === 'MISSING') return scorer.explainConstant(0, 1);
+    if (this.type === 'MISSING') return scorer.explainWildcard(this.weight);
     return scorer.explainTerm(this.text, this.weight, this.frequency(), scorer.idf(this.estimate));
   }
 

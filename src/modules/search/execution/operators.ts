@@ -267,6 +267,13 @@ export class Optional extends DocumentIterator {
     super(1, source.estimate);
   }
 
+  /** As in Redis, the weight of an optional clause replaces that of its child. */
+  reweigh(weight: number): this {
+    if (this.child instanceof Optional) this.child.reweigh(weight);
+    else this.child.weight = weight;
+    return this;
+  }
+
   private get isMatch(): boolean {
     return this.child.doc === this.doc;
   }

@@ -110,8 +110,9 @@ export class Scorer {
     return this.name === 'BM25' ? this.term(1, frequency, weight) : weight * frequency;
   }
 
-  wildcard(): number {
-    return this.term(1, 1, 1);
+  /** The share of `*` or of a missing field. */
+  wildcard(weight: number): number {
+    return this.name === 'BM25STD' ? this.term(weight, 1, 1) : this.constant(weight, 1);
   }
 
   explain(root: DocumentIterator): Explanation {
@@ -152,8 +153,9 @@ export class Scorer {
     return frequency === 0 ? 'Frequency 0 -> value 0' : `(${product} ${this.explainSaturation(frequency)})`;
   }
 
-  explainWildcard(): string {
-    return this.name === 'BM25STD' ? this.explainTerm('*', 1, 1, 1) : this.explainConstant(1, 1);
+  explainWildcard(weight: number): string {
+    const isTerm = this.name === 'BM25STD' && weight !== 0;
+    return isTerm ? this.explainTerm('*', weight, 1, 1) : this.explainConstant(weight, 1);
   }
 
   explainGroup(weight: number, total: number): string {
