@@ -7,17 +7,15 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { connect, type ConnectionOptions, createServer, type TLSSocket } from 'node:tls';
 import { afterAll, afterEach, beforeAll, expect, test } from 'vitest';
-import { isPortFree } from '../../src/server/net/port-probe.js';
 import type { Config, Server } from '../../src/embed/public.js';
-import { isPortInUse } from '../../src/embed/server.js';
 import { startServer } from '../../src/embed/start.js';
-import { choosePorts, startAnywhere, takenOf } from '../../src/tools/up/ports.js';
 import { certify, type Identity, makeAuthority } from '../../src/tools/tls/certificates.js';
 import type { Connection } from '../../src/node/connections/base-client.js';
 import { Arrivals } from '../../src/server/net/arrivals.js';
 import { KeepAlive } from '../../src/server/net/keep-alive.js';
 import type { ConnectionHandlers } from '../../src/server/net/connection.js';
 import { admit } from '../../src/server/net/sockets.js';
+import { freePort } from '../support/ports.mjs';
 
 const HOSTS = ['localhost', '127.0.0.1'];
 const DAYS = 2;
@@ -70,20 +68,13 @@ function write(name: string, { certificate, key }: Identity): void {
   writeFileSync(file(`${name}.key`), key);
 }
 
-/** Starts a TLS server, retrying if another process takes the chosen port first. */
 async function start(config: Config = {}): Promise<{ server: Server; port: number }> {
-  const { ports } = await choosePorts(startAnywhere(Math.random()), 1, (some) => takenOf(some, isPortFree));
-  const port = ports[0]!;
+  const port = await freePort();
   const places = { cert: file('node.crt'), key: file('node.key'), 'ca-cert': file('ca.crt') };
   const files = Object.fromEntries(Object.entries(places).map(([name, path]) => [`tls-${name}-file`, path]));
-  try {
-    const server = await startServer({ config: { 'tls-port': port, ...files, ...config } });
-    servers.push(server);
-    return { server, port };
-  } catch (error) {
-    if (isPortInUse(error)) return start(config);
-    throw error;
-  }
+  const server = await startServer({ config: { 'tls-port': port, ...files, ...config } });
+  servers.push(server);
+  return { server, port };
 }
 
 /** Sends lines right after the handshake. Returns the first reply, or '' if the connection is rejected. */

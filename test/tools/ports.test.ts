@@ -5,6 +5,7 @@ import { expect, test } from 'vitest';
 import { isPortFree } from '../../src/server/net/port-probe.js';
 import { describePortOwner } from '../../src/tools/up/port-owner.js';
 import { choosePorts, rangeStarts, startAnywhere, takenOf } from '../../src/tools/up/ports.js';
+import { freePort } from '../support/ports.mjs';
 
 const allBut =
   (...taken: number[]) =>
@@ -39,9 +40,7 @@ test('startAnywhere keeps client and bus ports below the ephemeral range', () =>
 test.each(['127.0.0.1', '0.0.0.0'])(
   'a port with a listener on %s is reported as in use, with the pid of its owner on Linux',
   async (host) => {
-    let port = 0; // not an ephemeral port, which another process could get
-    do port = startAnywhere(Math.random()) + Math.floor(Math.random() * 100);
-    while (!(await isPortFree(port)));
+    const port = await freePort();
     const server = createServer().listen(port, host);
     await once(server, 'listening');
     expect(await isPortFree(port)).toBe(false);

@@ -7,7 +7,6 @@
  */
 import { cpSync, existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { startAnywhere } from '../../../src/tools/up/ports.js';
 import { expect, expectSame } from '../../support/checks.mjs';
 import { PROJECT } from '../../support/launcher.mjs';
 import { withTempDir } from '../cluster/nodes.mjs';
@@ -102,7 +101,7 @@ async function installFromNpm(checks, { dir, variables, read }) {
     const cluster = commands.filter((command) => /^npx sextet (up|cli|status|doctor|down)/.test(command));
     expect(cluster.length === 5, cluster.join('\n'));
     try {
-      await inApp(cluster[0], { SEXTET_PORT: String(startAnywhere(Math.random())) });
+      await inApp(cluster[0], { SEXTET_PORT: '0' });
       const [{ port }] = JSON.parse(readFileSync(join(app, 'sextet-data/cluster.json'), 'utf8')).members;
       const info = await inApp(`npx sextet cli -p ${port} info server`);
       expect(info.includes(`sextet_version:${VERSION}`), info);

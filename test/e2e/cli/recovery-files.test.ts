@@ -14,16 +14,15 @@ import {
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
-import { afterEach, beforeEach, describe, expect, onTestFinished, test } from 'vitest';
+import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { DumpGuard } from '../../../src/server/start/dump-guard.js';
 import { accessOf, aofFilesIn, fingerprintOf, stampOf } from '../../../src/server/start/last-run.js';
 import { ClusterDirectory } from '../../../src/tools/up/cluster-directory.js';
 import { recoverData } from '../../../src/tools/up/recovery/data.js';
 import { relocateNodes, restoreNodesConfs, savedViews } from '../../../src/tools/up/recovery/nodes-conf.js';
 import { regroupNodes } from '../../../src/tools/up/recovery/regroup.js';
-import { PortClaims } from '../../../src/tools/running/port-claims.js';
 import { serverCommand } from '../../../src/tools/up/launch.js';
-import { choosePorts } from '../../../src/tools/up/ports.js';
+import { freePort } from '../../support/ports.mjs';
 
 const IDS = ['a'.repeat(40), 'b'.repeat(40)];
 const SET = '*3\r\n$3\r\nSET\r\n$1\r\nk\r\n$1\r\nv\r\n';
@@ -203,9 +202,7 @@ test('under quorum durability, a lost nodes.conf is refused only while the node 
 });
 
 test('without any nodes.conf, nodes with the same keys become a shard with the newest copy', async () => {
-  const claims = new PortClaims();
-  onTestFinished(() => claims.drop());
-  const { ports } = await choosePorts(20_000, 2, (wanted) => claims.take(wanted, true), true);
+  const ports = [await freePort(), await freePort()];
   const joining = members.map(({ name }) => name);
   await dir.prepare({ replicas: 1, members: joining.map((name, i) => ({ name, port: ports[i]! })), joining }, []);
   for (const name of joining) rmSync(join(dir.path, name, 'nodes.conf'));

@@ -4,10 +4,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { fingerprintOf } from '../../../src/server/start/last-run.js';
-import { PortClaims } from '../../../src/tools/running/port-claims.js';
 import { ClusterDirectory } from '../../../src/tools/up/cluster-directory.js';
 import { serverCommand, shutDown, startNode, whenReady } from '../../../src/tools/up/launch.js';
-import { choosePorts } from '../../../src/tools/up/ports.js';
+import { freePort } from '../../support/ports.mjs';
 
 /** Copies the record at each of its syncs, and that copy when dump.rdb is replaced. */
 const PRELOAD = `const fs = require('node:fs');
@@ -24,13 +23,8 @@ fs.renameSync = (from, to) => {
 
 test('the record is synced before the first write, before a save replaces the dump, and at the stop', async () => {
   const dir = new ClusterDirectory(mkdtempSync(join(tmpdir(), 'sextet-record-')));
-  const claims = new PortClaims();
-  onTestFinished(() => {
-    claims.drop();
-    rmSync(dir.path, { recursive: true });
-  });
-  const { ports } = await choosePorts(21_000, 1, (wanted) => claims.take(wanted, false), false);
-  const member = { name: 'node-1', port: ports[0]! };
+  onTestFinished(() => rmSync(dir.path, { recursive: true }));
+  const member = { name: 'node-1', port: await freePort() };
   await dir.prepare({ replicas: 0, standalone: true, members: [member] }, []);
   writeFileSync(join(dir.path, 'preload.cjs'), PRELOAD);
   const { program, args } = serverCommand(join(import.meta.dirname, '../../..'), {});

@@ -12,6 +12,7 @@ import { describePortOwner } from '../../../src/tools/up/port-owner.js';
 import { askLauncher, claimDirectory } from '../../../src/tools/running/directory-claim.js';
 import { acquireLock, connectToHolder } from '../../../src/tools/running/named-lock.js';
 import { PortClaims } from '../../../src/tools/running/port-claims.js';
+import { BUS_PORT_OFFSET, freePort } from '../../support/ports.mjs';
 
 const SOON = { timeout: 10_000 };
 let tempDir = '';
@@ -33,12 +34,13 @@ test('a named lock is exclusive, accepts connections and can be released', async
 
 test('a port reservation prevents others from reserving the same client or bus ports until it is released', async () => {
   const [first, second] = [new PortClaims(), new PortClaims()];
-  expect(await first.take([21_903, 21_904])).toEqual([]);
-  expect(await second.take([21_902, 21_903])).toEqual([21_903]);
-  expect(await second.take([31_904])).toEqual([31_904]);
-  expect(await describePortOwner(21_904)).toBe(`another "sextet up" (pid ${process.pid})`);
+  const [a, b, c] = [await freePort(), await freePort(), await freePort()];
+  expect(await first.take([b, c])).toEqual([]);
+  expect(await second.take([a, b])).toEqual([b]);
+  expect(await second.take([c + BUS_PORT_OFFSET])).toEqual([c + BUS_PORT_OFFSET]);
+  expect(await describePortOwner(c)).toBe(`another "sextet up" (pid ${process.pid})`);
   first.drop();
-  await expect.poll(() => second.take([21_902, 21_903]), SOON).toEqual([]);
+  await expect.poll(() => second.take([a, b]), SOON).toEqual([]);
   second.drop();
 });
 
