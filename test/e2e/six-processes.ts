@@ -5,7 +5,6 @@ import { join } from 'node:path';
 import { startCluster, type RunningCluster } from '../../src/tools/up/cluster.js';
 import { ClusterDirectory } from '../../src/tools/up/cluster-directory.js';
 import { serverCommand } from '../../src/tools/up/launch.js';
-import { startAnywhere } from '../../src/tools/up/ports.js';
 import type { Setting } from '../../src/tools/up/redis-conf.js';
 
 export const ROOT = join(import.meta.dirname, '..', '..');
@@ -23,7 +22,7 @@ export async function startSixProcesses(...settings: readonly Setting[]): Promis
   const tempDir = mkdtempSync(join(tmpdir(), 'sextet-six-'));
   const dir = new ClusterDirectory(join(tempDir, 'data'));
   const server = serverCommand(ROOT, {});
-  const options = { nodes: 6, replicas: 1, port: startAnywhere(Math.random()), settings, server };
+  const options = { nodes: 6, replicas: 1, port: 0, settings, server };
   const cluster = await startCluster(dir, options, QUIET, new AbortController().signal);
   return {
     cluster,

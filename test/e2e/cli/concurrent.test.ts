@@ -5,7 +5,7 @@
 import { createServer } from 'node:net';
 import { expect, test } from 'vitest';
 import { ClusterDirectory } from '../../../src/tools/up/cluster-directory.js';
-import { startAnywhere } from '../../../src/tools/up/ports.js';
+import { reservePorts } from '../../conformance/up/workspace.mjs';
 import { some } from '../../support/tries.js';
 import { CliRunner } from './cli-runner.js';
 
@@ -13,7 +13,7 @@ const cli = new CliRunner();
 const SMALL = ['--nodes', '3', '--replicas', '0', '--detach'];
 
 test.each(some([2, 4]))('%i concurrent starts in separate directories create separate clusters', async (count) => {
-  const port = String(startAnywhere(Math.random()));
+  const port = String(await reservePorts());
   const dirs = Array.from({ length: count }, (_, i) => cli.newDir(`${count}-${i}`));
   const startAll = (wanted: string) =>
     Promise.all(dirs.map((dir) => cli.start('up', '--dir', dir, '--port', wanted, ...SMALL).ended));
@@ -38,8 +38,7 @@ test.each(some([2, 4]))('%i concurrent starts in one directory share one cluster
 test.runIf(process.platform === 'linux')(
   'when a node fails to bind its port, up fails if that port was named, and otherwise moves on',
   async () => {
-    // Below the ranges of `startAnywhere`, so that no test in another file is using the first port.
-    const port = startAnywhere(Math.random()) - 5000;
+    const port = await reservePorts();
     const other = createServer().listen(port + 1, '127.0.0.2');
     const dir = cli.newDir('refused');
     const options = ['--dir', dir, ...SMALL, '--config', 'bind=0.0.0.0'];

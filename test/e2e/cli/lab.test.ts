@@ -11,7 +11,6 @@ import { startCluster, type RunningCluster } from '../../../src/tools/up/cluster
 import { Connection } from '../../../src/tools/net/connection.js';
 import { ClusterDirectory } from '../../../src/tools/up/cluster-directory.js';
 import { serverCommand } from '../../../src/tools/up/launch.js';
-import { startAnywhere } from '../../../src/tools/up/ports.js';
 import { until } from '../../../src/tools/wait.js';
 import { marksUntil, openLive } from '../../cli/lab/live-client.js';
 import { browserPath } from '../lab/browser.js';
@@ -71,13 +70,7 @@ function isFree(port: number): Promise<boolean> {
 async function startThree(name: string): Promise<RunningCluster> {
   const dir = new ClusterDirectory(join(tempDir, name));
   const settings = [['requirepass', PASSWORD] as const, ['masterauth', PASSWORD] as const];
-  const options = {
-    nodes: 3,
-    replicas: 0,
-    port: startAnywhere(Math.random()),
-    settings,
-    server: serverCommand(ROOT, {}),
-  };
+  const options = { nodes: 3, replicas: 0, port: 0, settings, server: serverCommand(ROOT, {}) };
   return startCluster(dir, options, { step: () => {}, note: () => {} }, new AbortController().signal);
 }
 
