@@ -25,6 +25,8 @@ import { withTempDir } from './nodes.mjs';
 
 const KEYS = 30_000;
 const FAILOVER_RETRY_MS = 6000;
+/** The writer refills the source, so on a busy machine the goal is reached only near the end of the change. */
+const CHANGE_LIMIT_MS = 600_000;
 const LIBRARY = "#!lua name=app\nredis.register_function('one', function() return 1 end)";
 
 async function restart([primary]) {
@@ -125,7 +127,8 @@ async function interrupt(shards, operation, fault, share, dir) {
     const watcher = source[0].connect();
     const goal = (await watcher.call('DBSIZE')) - Math.ceil((share * KEYS) / 16);
     const { tool, ended } = startTool([operation, ...args], dir);
-    await until(async () => tool.exitCode !== null || (await watcher.call('DBSIZE')) < goal, { intervalMs: 1 });
+    const isDue = async () => tool.exitCode !== null || (await watcher.call('DBSIZE')) < goal;
+    await until(isDue, { intervalMs: 1, timeoutMs: CHANGE_LIMIT_MS });
     watcher.close();
     // Without the suspension, the tool is often done before the fault takes effect.
     if (!fault.startsWith('racing')) tool.kill('SIGSTOP');

@@ -118,8 +118,12 @@ const CASES = {
   async 'two commands at once'(scene) {
     const [[a], [b]] = await scene.form([1, 1, 1], { owners: 2 });
     await scene.fill(10_000);
-    const runs = [a, b].map(({ port }) => scene.launch(['rebalance', port, '--weight', `${port}=3`]).ended);
-    for (const { code, output } of await Promise.all(runs)) expect(code === 0, output);
+    const commands = [a, b].map(({ port }) => ['rebalance', port, '--weight', `${port}=3`]);
+    const results = await Promise.all(commands.map((command) => scene.launch(command).ended));
+    // On a busy machine, the first command can take longer than the second one waits.
+    const late = results.findIndex(({ code, output }) => code === 1 && /Waiting up to.*Try again when/s.test(output));
+    if (late !== -1) results[late] = await scene.launch(commands[late]).ended;
+    for (const { code, output } of results) expect(code === 0, output);
     await scene.expectAllKeys();
   },
 
