@@ -8,7 +8,6 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { tsImport } from 'tsx/esm/api';
 import { addSharedConfig, freePort } from '../support/launcher.mjs';
 
 /** The TLS options for redis-cli. Empty until `encryptAll` is called. */
@@ -16,6 +15,8 @@ export const clientOptions = [];
 
 /** Creates a temporary certificate, and returns the server directives and client options for it. */
 export async function makeCredentials() {
+  // Imported here, so that `conformance:cli` can load and give its advice in a clone without node_modules.
+  const { tsImport } = await import('tsx/esm/api');
   const { certify, makeAuthority } = await tsImport('../../src/tools/tls/certificates.ts', import.meta.url);
   const authority = makeAuthority('proof', Date.now(), 2);
   const { certificate, key } = certify(authority, 'node', ['127.0.0.1'], Date.now(), 2);

@@ -1,6 +1,11 @@
 /** `sextet cli`: a client with the common options and the output of redis-cli, for users who do not have that. */
 import { SEXTET_VERSION } from '../../base/version.js';
+import { ConnectError } from '../../tools/client/reply-stream.js';
+import { describeAccess } from '../../tools/doctor/access.js';
+import { whyNotConnected } from '../../tools/net/access.js';
+import type { Tls } from '../../tools/tls/secure.js';
 import { DEFAULT_STANDALONE_PORT, LOCALHOST } from '../../tools/up/ports.js';
+import { UserError } from '../../tools/user-error.js';
 import { credentialsOf, isAddress, namedServer, parseServer } from '../endpoints.js';
 import { endpointOf, resolveServer } from '../servers.js';
 import { GIVEN, type ParsedOptions, type Subcommand } from '../subcommand.js';
@@ -85,6 +90,20 @@ async function runCli(parsed: ParsedOptions<typeof OPTIONS>, terminal: Terminal,
   }
   const options = completeOptions(parsed);
   const settings = await runnerOptionsOf(options, await destinationOf(options, root), terminal);
-  if (options.cluster === null) return runMode(options, settings, terminal);
-  return runClusterCommand(await commandOf(options), { options, program, terminal, credentials: settings.credentials });
+  const { credentials } = settings;
+  if (options.cluster !== null)
+    return runClusterCommand(await commandOf(options), { options, program, terminal, credentials });
+  try {
+    return await runMode(options, settings, terminal);
+  } catch (error) {
+    throw await withTlsAdvice(error, credentials.tls);
+  }
+}
+
+/** A TLS handshake with a plain port only times out, and OpenSSL's errors name no option. */
+async function withTlsAdvice(error: unknown, tls: Tls | null): Promise<unknown> {
+  if (!(error instanceof ConnectError) || 'path' in error.address) return error;
+  const failure = await whyNotConnected(error.cause, error.address, tls);
+  if (failure.kind !== 'insecure') return error;
+  return new UserError(`${error.message}\nThe server ${describeAccess(failure).join(': ')}`);
 }

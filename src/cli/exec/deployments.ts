@@ -6,6 +6,7 @@ import { withWarmUp } from '../../embed/options.js';
 import { HOST } from '../../embed/ports.js';
 import type * as api from '../../embed/public.js';
 import { inQuotes, type Setting } from '../../tools/up/redis-conf.js';
+import { withOrigin } from '../../tools/up/user-settings.js';
 import { UserError } from '../../tools/user-error.js';
 import { until } from '../../tools/wait.js';
 import type { Terminal } from '../terminal.js';
@@ -23,26 +24,32 @@ export async function startDeployments(
   // Servers with one log share its limit, and do not repeat each other's warnings.
   const listeners = new Map<string | null, Listener>();
   const replicas: api.Server[] = [];
+  // A server logs why it cannot start, and its error has the same lines. The warnings therefore wait for the outcome.
+  let held: string[] | null = [];
+  const printError = (text: string): void => void (held === null ? terminal.printError(text) : held.push(text));
   const results = await Promise.allSettled(
     plans.map(async (plan) => {
       const logFile = logFileOf(plan.options.settings);
-      const onLog = listeners.get(logFile) ?? logListener(logFile, terminal, plan.options.explore);
+      const onLog = listeners.get(logFile) ?? logListener(logFile, { printError }, plan.options.explore);
       listeners.set(logFile, onLog);
       return start(sextet, plan, withWarmUp({ ...commonOptions(plan, logFile), onLog }), replicas);
     }),
   );
+  const failed = results.findIndex(({ status }) => status === 'rejected');
+  const error: unknown = (results[failed] as PromiseRejectedResult | undefined)?.reason;
+  const isRepeated = (text: string) => error instanceof Error && error.message.includes(text.replace('sextet: ', ''));
+  for (const text of held) if (!isRepeated(text)) terminal.printError(text);
+  held = null;
   const started = [...results.flatMap((result) => (result.status === 'fulfilled' ? result.value : [])), ...replicas];
-  for (const [i, result] of results.entries()) {
-    if (result.status === 'fulfilled') continue;
-    await closeAll(started);
-    const [name, error] = [plans[i]?.name, result.reason];
-    if (!(error instanceof sextet.SextetError)) throw error;
-    if (!name) throw new UserError(error.message);
-    const isInUse = error.message.includes('Address already in use');
-    const advice = isInUse ? '\nIf "sextet up" has the port, run "sextet down". "exec --port 0" takes free ports.' : '';
-    throw new UserError(`[${name}] ${error.message}${advice}`);
-  }
-  return started;
+  if (failed === -1) return started;
+  await closeAll(started);
+  throw error instanceof sextet.SextetError ? startFailure(plans[failed]!, error.message) : error;
+}
+
+function startFailure({ name, options }: Plan, message: string): UserError {
+  const isInUse = message.includes('Address already in use');
+  const advice = isInUse ? '\nIf "sextet up" has the port, run "sextet down". "exec --port 0" takes free ports.' : '';
+  return new UserError(`${name ? `[${name}] ` : ''}${withOrigin(message, options.origins)}${advice}`);
 }
 
 async function start(

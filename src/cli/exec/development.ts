@@ -1,6 +1,7 @@
 /** `sextet exec --dir`: runs the command with the development server of a directory. */
 import { DevClient } from '../../embed/dev/client.js';
 import { SextetError } from '../../embed/error.js';
+import { withOrigin } from '../../tools/up/user-settings.js';
 import { UserError } from '../../tools/user-error.js';
 import { flagOf, GIVEN, UsageError } from '../subcommand.js';
 import type { Terminal } from '../terminal.js';
@@ -60,7 +61,7 @@ export async function withDevServer(
       terminal.printError(`sextet: The development server also has the modules ${added.join(', ')}.`);
     return await run(execVariables([server], [plan], undefined));
   } catch (error) {
-    throw error instanceof SextetError ? new UserError(error.message) : error;
+    throw error instanceof SextetError ? new UserError(withOrigin(error.message, plan.options.origins)) : error;
   } finally {
     await client.close();
   }

@@ -3,7 +3,7 @@ import type { Shape } from '../../tools/plan.js';
 import { PRIMARIES_FOR_FAILOVER } from '../../tools/plan.js';
 import { exposureSettings } from '../../tools/up/exposure.js';
 import { passwordIn, type Setting, valueIn, withSettings } from '../../tools/up/redis-conf.js';
-import { readUserConf, resolvedSettings } from '../../tools/up/user-settings.js';
+import { type Origins, readUserConf, resolvedSettings, withOptionOrigins } from '../../tools/up/user-settings.js';
 import type { TlsFiles } from '../../embed/public.js';
 import { applyLike } from '../deployment/like.js';
 import {
@@ -28,7 +28,7 @@ export interface Plan {
   /** Empty for free ports. */
   readonly ports: readonly number[];
   /** `settings` also has the directives of the other options. */
-  readonly options: ExecOptions & { readonly tlsFiles?: TlsFiles };
+  readonly options: ExecOptions & { readonly tlsFiles?: TlsFiles; readonly origins: Origins };
 }
 
 /** Returns the plans in the order of `KINDS`, which is also the precedence of their variables. */
@@ -128,5 +128,6 @@ function withConf(options: ExecOptions, terminal: Terminal): Plan['options'] {
     tls: isTls,
     ...(isTls && cert && key && { tlsFiles: { cert, key, ca: ca ?? cert } }),
     settings: [...kept, ...own],
+    origins: withOptionOrigins(file.origins, own),
   };
 }

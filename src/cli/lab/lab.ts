@@ -25,6 +25,9 @@ import { PageServer } from './page-server.js';
 /** A browser stores the student's progress by port, so the simulator's page prefers the same port every time. */
 const PAGE_PORT = 8379;
 
+/** In most programs that serve a page, --port is the page's port. */
+const PORT_ADVICE = '--port names a running cluster to show. To choose the port of the page, use --page-port';
+
 const OPTIONS = {
   ...SERVER_OPTIONS,
   port: integerOption('-p, --port <port>', 'port of the server', PORT_RANGE),
@@ -58,6 +61,7 @@ export const labCommand: Subcommand<typeof OPTIONS> = {
 };
 
 async function runLab(options: LabOptions, terminal: Terminal, root: string): Promise<number> {
+  if (options.port === 0) throw new UsageError(PORT_ADVICE);
   const { servers, others } = namedServers(options);
   if ((servers.length > 0 || options[GIVEN].has('dir')) && others.length > 0)
     throw new UsageError(`"${others.join(' ')}" is not an address`);
@@ -65,8 +69,12 @@ async function runLab(options: LabOptions, terminal: Terminal, root: string): Pr
   const dir = join(root, 'dist', 'lab');
   if (!existsSync(join(dir, 'index.html'))) throw new UserError(howToBuild(root));
   const seeds = async () => Promise.all((await liveServers(servers, options, root)).map(endpointOf));
+  const withPortAdvice = (error: unknown): never => {
+    const mayMeanPage = error instanceof UserError && options.port !== null && options.pagePort === null;
+    throw mayMeanPage ? new UserError(`${error.message}\n${PORT_ADVICE}`) : error;
+  };
   const endpoints = link === '' ? await seeds() : [];
-  const watch = endpoints.length === 0 ? null : await Watch.begin(endpoints, seeds);
+  const watch = endpoints.length === 0 ? null : await Watch.begin(endpoints, seeds).catch(withPortAdvice);
   const api = watch && new LiveApi(watch);
   const server = new PageServer(dir, api);
   const origin =

@@ -10,11 +10,17 @@ import { createTypedParser, type TypedReply } from './typed-reply.js';
 export class ConnectionLostError extends UserError {}
 
 export class ConnectError extends UserError {
+  readonly server: string;
+  readonly reason: string;
+
   constructor(
-    readonly server: string,
-    readonly reason: string,
+    readonly address: ServerAddress,
+    cause: unknown,
   ) {
-    super(`Could not connect to ${server}: ${reason}`);
+    const [server, reason] = [labelOf(address), reasonOf(cause, address)];
+    super(`Could not connect to ${server}: ${reason}`, { cause });
+    this.server = server;
+    this.reason = reason;
   }
 }
 
@@ -33,7 +39,7 @@ export class ReplyStream {
     try {
       return new ReplyStream(await Connection.reach(address, tls, options), tls !== null);
     } catch (error) {
-      throw new ConnectError(labelOf(address), reasonOf(error, address));
+      throw new ConnectError(address, error);
     }
   }
 

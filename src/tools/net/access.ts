@@ -74,11 +74,20 @@ export async function open(
   try {
     return await Connection.reach(address, tls, { host, connectTimeoutMs: REPLY_TIMEOUT_MS, prepare: onUp });
   } catch (error) {
-    if (isUp) return whyLost(error, address, tls, host);
-    const failure = classifyError(error);
-    const mayLackTls = tls !== null && failure.kind === 'unreachable';
-    return mayLackTls && (await usesPlaintext(address, host)) ? SPEAKS_NO_TLS : failure;
+    return (isUp ? whyLost : whyNotConnected)(error, address, tls, host);
   }
+}
+
+/** Determines why a connection or its TLS handshake failed. */
+export async function whyNotConnected(
+  error: unknown,
+  address: Address,
+  tls: Tls | null,
+  host: ClientHost = REAL_HOST,
+): Promise<AccessFailure> {
+  const failure = classifyError(error);
+  const mayLackTls = tls !== null && failure.kind === 'unreachable';
+  return mayLackTls && (await usesPlaintext(address, host)) ? SPEAKS_NO_TLS : failure;
 }
 
 export async function acceptsConnections(address: Address, tls: Tls | null): Promise<boolean> {

@@ -36,7 +36,7 @@ import { whenReplicating } from './standalone.js';
 import { namingSettings, provideCertificates, WITH_TLS } from '../tls/local.js';
 import type { Topology } from '../topology.js';
 import { counted, orNull, UserError } from '../user-error.js';
-import { type UserSettings, userSettingsOf } from './user-settings.js';
+import { type Origins, type UserSettings, userSettingsOf, withOrigin } from './user-settings.js';
 import { until } from '../wait.js';
 
 export interface StartOptions extends PortOptions, UserSettings {
@@ -117,6 +117,7 @@ async function tryStartCluster(
   const previous = dir.describe();
   const claims = new PortClaims();
   const children = new ChildNodes(dir, options.server);
+  let origins: Origins = new Map();
   let undo = (_keepsData: boolean): void => {};
   const stop = async (stopProgress?: Progress) => {
     const killed = await children.stop(loginOf(dir), stopProgress);
@@ -132,6 +133,7 @@ async function tryStartCluster(
   try {
     const shape = shapeOf(previous, options, dir);
     const user = userSettingsOf(dir, options, shape.nodes);
+    origins = user.origins;
     let description = await reservePorts(dir, shape, options, refused, claims, progress);
     const { conf: _, fileKeys: before, ...rest } = description;
     const fileKeys = options.fileKeys ?? before;
@@ -158,6 +160,7 @@ async function tryStartCluster(
   } catch (error) {
     // A recreated node that has been running may have accepted writes.
     await takeBack(previous !== null && !(error instanceof StartupError));
+    if (error instanceof StartupError) error.message = withOrigin(error.message, origins);
     throw error;
   }
 }

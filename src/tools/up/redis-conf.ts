@@ -183,7 +183,7 @@ export function withReplicaPassword(settings: readonly Setting[]): readonly Sett
   return [...settings, ['masterauth', password]];
 }
 
-function lineOf([name, value]: Setting): string {
+export function lineOf([name, value]: Setting): string {
   return `${name} ${value === '' ? '""' : value}\n`;
 }
 

@@ -20,6 +20,7 @@ import {
   configText,
   defaultOf,
   inQuotes,
+  lineOf,
   type Setting,
   settingsIn,
   withReplicaPassword,
@@ -37,6 +38,20 @@ export interface ConfRecord {
   readonly paths: readonly string[];
   /** By directive name. */
   readonly hashes: Readonly<Record<string, string>>;
+}
+
+/** Where the user wrote each line that a server gets, such as "redis.conf, at line 7". */
+export type Origins = ReadonlyMap<string, string>;
+
+interface UserConf {
+  readonly settings: Setting[];
+  readonly notes: string[];
+  readonly origins: Origins;
+}
+
+interface Directive {
+  readonly setting: Setting;
+  readonly origin: string;
 }
 
 const READ_PATH = /^(aclfile|tls-.*-file|tls-ca-cert-dir)$/;
@@ -70,8 +85,9 @@ function withAbsolutePath([name, value]: Setting, base: string): Setting {
 }
 
 /** Returns the directives of the files and their includes that apply to any node, and notes about the others. */
-export function readUserConf(paths: readonly string[]): { settings: Setting[]; notes: string[] } {
-  const all = paths.flatMap((path) => directivesOf(resolve(path), []));
+export function readUserConf(paths: readonly string[]): UserConf {
+  const directives = paths.flatMap((path) => directivesOf(resolve(path), []));
+  const all = directives.map(({ setting }) => setting);
   const argsFor = (name: string) => argsOf(all.findLast(([other]) => other === name)?.[1] ?? '');
   const is = (name: string, value: string) => argsFor(name)[0]?.toLowerCase() === value;
   // A node has one client port, so it uses TLS for everything or for nothing.
@@ -84,22 +100,38 @@ export function readUserConf(paths: readonly string[]): { settings: Setting[]; n
   return {
     settings: [...withReplicaPassword(kept), ...(isTls ? links.map((name): Setting => [name, 'yes']) : [])],
     notes: ignored.size === 0 ? [] : [`Ignoring ${[...ignored].join(', ')} in ${shown(paths)}.${advice}`],
+    // A server stops at the first of two equal lines.
+    origins: new Map(directives.toReversed().map(({ setting, origin }) => [lineOf(setting), origin])),
   };
+}
+
+/** Adds the directives of options, which replace those of a file. */
+export function withOptionOrigins(origins: Origins, settings: readonly Setting[]): Origins {
+  return new Map([...origins, ...settings.map((setting) => [lineOf(setting), 'the options'] as const)]);
+}
+
+/** A server reports a wrong directive by its line in a generated file. Names the user's file and line instead. */
+export function withOrigin(message: string, origins: Origins): string {
+  return message.replace(/(?<=^Reading )the configuration file, at line \d+(?=\n>>> '(.*)'$)/m, (place, line) => {
+    return origins.get(`${line}\n`) ?? place;
+  });
 }
 
 function shown(paths: readonly string[]): string {
   return paths.map((path) => relative('.', path)).join(', ');
 }
 
-function directivesOf(pattern: string, parents: readonly string[]): Setting[] {
+function directivesOf(pattern: string, parents: readonly string[]): Directive[] {
   const paths = /[*?[]/.test(pattern) && !existsSync(pattern) ? matching(pattern) : [pattern];
   if (paths.length === 0 && parents.length === 0) throw new UserError(`No file matches ${pattern}`);
   return paths.flatMap((path) => {
     if (parents.includes(path)) throw new UserError(`${path} includes itself`);
-    return settingsIn(read(path, parents.at(-1))).flatMap(([name, value]): Setting[] => {
+    const shownPath = shown([path]);
+    return settingsIn(read(path, parents.at(-1))).flatMap(([name, value], i): Directive[] => {
       if (name === '' || name.startsWith('#')) return [];
       if (name === 'include') return directivesOf(resolve(dirname(path), pathIn(value)), [...parents, path]);
-      return [READ_PATH.test(name) ? withAbsolutePath([name, value], dirname(path)) : [name, value]];
+      const setting: Setting = READ_PATH.test(name) ? withAbsolutePath([name, value], dirname(path)) : [name, value];
+      return [{ setting, origin: `${shownPath}, at line ${i + 1}` }];
     });
   });
 }
@@ -119,6 +151,7 @@ interface ConfChange {
   readonly notes: readonly string[];
   /** The directives that differ from those of the last start. */
   readonly edited: readonly string[];
+  readonly origins: Origins;
 }
 
 /**
@@ -130,13 +163,13 @@ function confChangeOf(dir: ClusterDirectory, { conf, settings, resets }: UserSet
   const included = settings.filter(([name]) => name === 'include').map(([, value]) => pathIn(value));
   const given = [...(conf ? [conf] : []), ...included];
   const paths = given.length > 0 ? given : (before?.paths ?? []).map((path) => resolve(dir.path, path));
-  const unchanged = { settings: [], record: before, notes: [], edited: [] };
+  const unchanged = { settings: [], record: before, notes: [], edited: [], origins: new Map() };
   if (paths.length === 0) return unchanged;
   if (given.length === 0 && resets?.includes('include')) {
     const edited = Object.keys(before?.hashes ?? {});
-    return { settings: edited.map(defaultOf), record: undefined, notes: [], edited };
+    return { ...unchanged, settings: edited.map(defaultOf), record: undefined, edited };
   }
-  let file: ReturnType<typeof readUserConf>;
+  let file: UserConf;
   try {
     file = readUserConf(paths);
   } catch (error) {
@@ -160,6 +193,7 @@ function confChangeOf(dir: ClusterDirectory, { conf, settings, resets }: UserSet
     record: { paths: paths.map((path) => relative(dir.path, path)), hashes: Object.fromEntries(hashes) },
     notes: given.length > 0 ? file.notes : edited.length > 0 ? [`Applying the changes in ${shown(paths)}.`] : [],
     edited,
+    origins: file.origins,
   };
 }
 
@@ -179,5 +213,6 @@ export function userSettingsOf(dir: ClusterDirectory, options: UserSettings, ser
   const replaced = new Set([...given.map(keyOf), ...(dir.isDurable ? Object.keys(QUORUM_DIRECTIVES) : [])]);
   const resets = (options.resets ?? []).filter((name) => !change.settings.some(([other]) => other === name));
   const weaker = [...resets.filter((name) => name !== 'include').map(defaultOf), ...change.settings];
-  return { ...change, settings: [...weaker.filter((setting) => !replaced.has(keyOf(setting))), ...given] };
+  const settings = [...weaker.filter((setting) => !replaced.has(keyOf(setting))), ...given];
+  return { ...change, settings, origins: withOptionOrigins(change.origins, given) };
 }
