@@ -66,8 +66,14 @@ async function redisChecks(checks) {
     await race({ settings: { cache: join(server.dir, 'redis.sock') } }, 1, /your own Redis at .*redis\.sock/);
   });
   await checks.check('race: a connection for a single command stops the search', async () => {
-    const inferred = /your own Redis at .* so it was stopped.*\n.*inferred/;
-    const output = await race({ settings: { counterPort: server.port } }, 1, inferred);
+    const stopped = new RegExp(`your own Redis at 127.0.0.1:${server.port}\\b.* so it was stopped`);
+    let output = '';
+    // On a busy machine, `race` can see the connection while it is open. That stop is right too, but infers nothing.
+    for (let run = 0; run < 10 && !output.includes('inferred'); run++) {
+      await redis.del('visits');
+      output = await race({ settings: { counterPort: server.port } }, 1, stopped);
+    }
+    assert.match(output, /so it was stopped.*\n.*inferred/);
     assert(blamesForeignRedis(output, ''), 'a test that does not own that Redis would not try again');
     assert((await redis.get('visits')) <= 3);
   });
