@@ -1,8 +1,8 @@
 /** `sextet cli`: a client with the common options and the output of redis-cli, for users who do not have that. */
 import { SEXTET_VERSION } from '../../base/version.js';
-import { ConnectError } from '../../tools/client/reply-stream.js';
+import { ConnectError, ConnectionLostError } from '../../tools/client/reply-stream.js';
 import { describeAccess } from '../../tools/doctor/access.js';
-import { whyNotConnected } from '../../tools/net/access.js';
+import { classifyError, whyNotConnected } from '../../tools/net/access.js';
 import type { Tls } from '../../tools/tls/secure.js';
 import { DEFAULT_STANDALONE_PORT, LOCALHOST } from '../../tools/up/ports.js';
 import { UserError } from '../../tools/user-error.js';
@@ -102,8 +102,12 @@ async function runCli(parsed: ParsedOptions<typeof OPTIONS>, terminal: Terminal,
 
 /** A TLS handshake with a plain port only times out, and OpenSSL's errors name no option. */
 async function withTlsAdvice(error: unknown, tls: Tls | null): Promise<unknown> {
-  if (!(error instanceof ConnectError) || 'path' in error.address) return error;
-  const failure = await whyNotConnected(error.cause, error.address, tls);
+  if (!(error instanceof ConnectError || error instanceof ConnectionLostError)) return error;
+  // With TLS 1.3, a server rejects the client's certificate only after the connection is established.
+  const failure =
+    error instanceof ConnectError && 'port' in error.address
+      ? await whyNotConnected(error.cause, error.address, tls)
+      : classifyError(error.cause);
   if (failure.kind !== 'insecure') return error;
   return new UserError(`${error.message}\nThe server ${describeAccess(failure).join(': ')}`);
 }

@@ -70,7 +70,8 @@ async function runLab(options: LabOptions, terminal: Terminal, root: string): Pr
   if (!existsSync(join(dir, 'index.html'))) throw new UserError(howToBuild(root));
   const seeds = async () => Promise.all((await liveServers(servers, options, root)).map(endpointOf));
   const withPortAdvice = (error: unknown): never => {
-    const mayMeanPage = error instanceof UserError && options.port !== null && options.pagePort === null;
+    const isUnanswered = error instanceof UserError && / is (unreachable|not responding)/.test(error.message);
+    const mayMeanPage = isUnanswered && options.port !== null && options.pagePort === null;
     throw mayMeanPage ? new UserError(`${error.message}\n${PORT_ADVICE}`) : error;
   };
   const endpoints = link === '' ? await seeds() : [];

@@ -80,7 +80,7 @@ export class ReplyStream {
       const hint = connection.hasReplied || this.isSecure ? '' : '. If it uses TLS, pass --tls';
       const reason = reasonOf(error, connection.address);
       const what = reason === CLOSED ? 'Server closed the connection' : `The connection was lost: ${reason}`;
-      throw new ConnectionLostError(what + hint);
+      throw new ConnectionLostError(what + hint, { cause: error });
     }
   }
 }

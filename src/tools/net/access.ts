@@ -100,7 +100,7 @@ export async function acceptsConnections(address: Address, tls: Tls | null): Pro
 const ASKS_FOR_TLS: AccessFailure = { kind: 'insecure', why: 'asks for TLS' };
 const SPEAKS_NO_TLS: AccessFailure = { kind: 'insecure', why: 'speaks no TLS' };
 
-function classifyError(failure: unknown): AccessFailure {
+export function classifyError(failure: unknown): AccessFailure {
   const error = socketErrorOf(failure);
   if (error instanceof NotRedisError) return { kind: 'unreachable', reason: error.what, remedy: error.remedy };
   if (error instanceof TlsError) return { kind: 'insecure', why: error.kind };

@@ -57,6 +57,9 @@ interface Directive {
 const READ_PATH = /^(aclfile|tls-.*-file|tls-ca-cert-dir)$/;
 const WRITTEN_PATH = /^(logfile|pidfile|unixsocket)$/;
 
+/** The directives that Redis accepts without a value. */
+const MAY_LACK_VALUE = ['save', 'bind', 'sentinel', 'latency-tracking-info-percentiles', 'client-output-buffer-limit'];
+
 /** The directives that say where a server listens, how others reach it and where its files are. */
 const OWN = [
   /^(|tls-|cluster-|metrics-|rest-|rdma-)port$/,
@@ -129,9 +132,13 @@ function directivesOf(pattern: string, parents: readonly string[]): Directive[] 
     const shownPath = shown([path]);
     return settingsIn(read(path, parents.at(-1))).flatMap(([name, value], i): Directive[] => {
       if (name === '' || name.startsWith('#')) return [];
+      const origin = `${shownPath}, at line ${i + 1}`;
+      // The nodes would get an empty string, which for `requirepass` means no password.
+      if (value === '' && /^[a-z][\w.-]*$/.test(name) && !MAY_LACK_VALUE.includes(name))
+        throw new UserError(`${origin}: ${name} has no value. Add one, or remove the line`);
       if (name === 'include') return directivesOf(resolve(dirname(path), pathIn(value)), [...parents, path]);
       const setting: Setting = READ_PATH.test(name) ? withAbsolutePath([name, value], dirname(path)) : [name, value];
-      return [{ setting, origin: `${shownPath}, at line ${i + 1}` }];
+      return [{ setting, origin }];
     });
   });
 }

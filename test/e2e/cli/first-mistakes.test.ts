@@ -36,6 +36,12 @@ describe.each([
   });
 });
 
+test('a directive without a value is refused, unless Redis accepts that', async () => {
+  writeFileSync(inProject('redis.conf'), 'save\nrequirepass \n');
+  const err = expect.stringContaining('redis.conf, at line 2: requirepass has no value');
+  expect(await sextet('exec --conf redis.conf -- node --version')).toEqual({ code: 1, err });
+});
+
 test('exec reports a busy port once, with advice', async () => {
   const [port, owner] = [await freePort(), createServer((socket) => socket.destroy())];
   await once(owner.listen(port, '127.0.0.1'), 'listening');
@@ -55,6 +61,15 @@ test.each([
   const { code, err } = await sextet(`cli -p ${cli.status().nodes[0].port} --tls PING`);
   expect(err).toContain(advice);
   expect(code).toBe(1);
+});
+
+test('cli asks for a client certificate, and lab for TLS without mentioning --page-port', async () => {
+  cli.dir = cli.newDir('client-certificates');
+  expect(cli.run('up', '--standalone', '--port', '0', '--detach', '--tls').code).toBe(0);
+  const { port } = cli.status().nodes[0];
+  expect(cli.run('cli', 'CONFIG', 'SET', 'tls-auth-clients', 'yes').out).toBe('OK\n');
+  expect((await sextet(`cli -p ${port} --insecure PING`)).err).toContain('pass --cert FILE and --key FILE');
+  expect((await sextet(`lab --no-open --port ${port}`)).err).toMatch(/^.* requires TLS: .*\n$/);
 });
 
 test('lab --port points to --page-port if it finds no cluster', async () => {
