@@ -38,6 +38,7 @@ export function judgeVote(request: VoteRequest, shard: StoredShard, isPrimaryRea
 export function electionCause(state: DurableState, record: ShardRecord): ElectionCause | null {
   const { manualFailover, options, me } = state.cluster;
   if (state.leadership !== null || !lists(record, state.copy)) return null;
+  if (state.isStopping) return null;
   if (manualFailover?.agreed) return 'manual';
   if (manualFailover?.by) return null; // we are handing over
   if (options.noFailover && me.role === 'replica' && record.primary !== me.id) return null;

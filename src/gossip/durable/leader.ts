@@ -155,7 +155,7 @@ function nextRecord(
     (follower) => rounds.isInSync(follower) && isWanted(state, rounds, record, follower),
   );
   const kept = record.inSync.filter(({ copy }) => copy === state.copy || wanted.some((each) => each.copy === copy));
-  if (kept.length < record.inSync.length) return { ...record, inSync: kept };
+  if (kept.length < record.inSync.length) return state.isStopping ? null : { ...record, inSync: kept };
   const changed = changeVoters(state, record) ?? changeSlots(state, leadership, record, ctx.now);
   if (changed !== null) return changed;
   const joiner = wanted.find(({ node }) => kept.every((each) => each.node !== node));

@@ -73,6 +73,11 @@ export class DurableState {
    * and all writes to it, so this node must not list that copy by a takeover or in a new shard.
    */
   awaitsAof = false;
+  /**
+   * True while a shutdown is pending. Nodes that are stopped together exit in any order, and the last one must not
+   * make its copy the only one that can be elected. It therefore removes no replica, and does not run for election.
+   */
+  isStopping = false;
   /** True on a replica whose replication link is up. The node reports it before each CLUSTER command. */
   hasPrimaryLink = false;
   leadership: Leadership | null = null;

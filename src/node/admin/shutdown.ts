@@ -46,6 +46,7 @@ export class Shutdown implements ShutdownApi {
     }
     node.log('warning', node.replication.loading === null ? RECEIVED[signal] : RECEIVED_LOADING);
     this.wanted = signal;
+    node.durable?.setStopping(true);
     if (node.migration.isExecSuspended) node.scripting.endDebugSession();
   }
 
@@ -61,7 +62,9 @@ export class Shutdown implements ShutdownApi {
     node.replication.primaryLink.batching?.catchUp(); // the socket may hold the last writes of a dead primary
     const { shutdownOnSigint, shutdownOnSigterm } = node.config;
     const outcome = this.begin(optionsOf(wanted === 'SIGINT' ? shutdownOnSigint : shutdownOnSigterm));
-    if (outcome === 'failed') this.wanted = null;
+    if (outcome !== 'failed') return;
+    this.wanted = null;
+    node.durable?.setStopping(false);
   }
 
   /** Shuts down as for SIGTERM, but waits for no replica, and exits even if the save fails. */
@@ -95,6 +98,7 @@ export class Shutdown implements ShutdownApi {
     if (options.now || shutdownTimeout === 0 || node.replication.replicas.areCaughtUp)
       return this.finish(options) ? 'ends' : 'failed';
     this.waiting = { options, deadline: node.host.monotonicMs() + shutdownTimeout * SECOND_MS };
+    node.durable?.setStopping(true);
     node.replication.sendGetAck();
     node.pause('shutdown', 'writes', Number.POSITIVE_INFINITY);
     node.log('notice', 'The shutdown pauses writes until the replicas catch up.');
@@ -105,6 +109,7 @@ export class Shutdown implements ShutdownApi {
   private cancel(): void {
     const { node } = this;
     this.wanted = this.waiting = null;
+    node.durable?.setStopping(false);
     for (const client of this.requesters.splice(0))
       node.blocking.unblockWith(client, (reply) => reply.error(ERRORS.SHUTDOWN_FAILED));
     node.unpause('shutdown');

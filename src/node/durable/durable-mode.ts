@@ -306,6 +306,11 @@ export class DurableMode {
     this.file.discard();
   }
 
+  /** This takes no step, because a signal can arrive at any time. After a cancelled shutdown, the next tick does. */
+  setStopping(isStopping: boolean): void {
+    this.state.isStopping = isStopping;
+  }
+
   onShutdown(hasSavedRdb: boolean): void {
     if (this.state.copy !== null) this.file.onShutdown(this.state.copy, hasSavedRdb);
   }

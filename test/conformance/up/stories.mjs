@@ -35,6 +35,27 @@ async function deposedWithoutNodesConf(it) {
   await it.up();
 }
 
+/** `down` signals all nodes at once. If the primary exits last, it must not be left as the only electable copy. */
+async function primaryExitsLast(it) {
+  const { primary } = it;
+  const replicas = it.nodes.filter((node) => node !== primary);
+  const infoHas = async (text) => String(await it.ask(primary, [['INFO']])).includes(text);
+  await until(() => infoHas('in_sync_replicas:2'));
+  // The shutdown waits for the last replica, which holds a write.
+  await it.ask(primary, [['CONFIG', 'SET', 'shutdown-timeout', '600']]);
+  await it.ask(replicas[1], [['CLIENT', 'PAUSE', '600000', 'WRITE']]);
+  const shutdown = it.ask(primary, [['FUNCTION', 'FLUSH'], ['SHUTDOWN']]).catch(() => null);
+  await until(() => infoHas('shutdown_in_milliseconds'));
+  for (const { pid } of replicas) {
+    process.kill(pid, 'SIGTERM');
+    await until(() => !isAlive(pid));
+  }
+  await shutdown;
+  await it.down();
+  it.remove(primary, 'appendonlydir');
+  await it.up();
+}
+
 async function placedDump(it) {
   const [keys, path] = [it.keys, it.pathOf(it.primary, 'dump.rdb')];
   await it.down();
@@ -484,6 +505,7 @@ export const STORIES = {
   launcher: [`--standalone ${NO_AOF}`, killedLauncher],
   'nodes-conf': ['', lostNodesConf],
   'nodes-conf-quorum': ['--nodes 3 --replicas 2 --durability quorum', deposedWithoutNodesConf],
+  'down-quorum': ['--nodes 3 --replicas 2 --durability quorum', primaryExitsLast],
   'aof-switch': ['--standalone', aofSwitch],
   'aof-advice': [`--standalone ${NO_AOF}`, aofAdvice],
   'user-off': ['--standalone', defaultUserOff],
