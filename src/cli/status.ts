@@ -10,6 +10,7 @@ import { ClusterDirectory } from '../tools/up/cluster-directory.js';
 import { inspectionEntryOf } from '../tools/net/entry.js';
 import { isPaused } from '../tools/running/processes.js';
 import { UserError } from '../tools/user-error.js';
+import { until } from '../tools/wait.js';
 import { atMostOneAddress, targetOf } from './admin/target.js';
 import { localAccessOf, withGuiAdvice } from './cluster/gui-advice.js';
 import { restStatusOf } from './cluster/local-rest.js';
@@ -40,6 +41,9 @@ const OPTIONS = {
   noColor: NO_COLOR_OPTION,
 };
 
+/** A Redis replica tries to connect once a second. */
+const LINK_POLLING = { everyMs: 100, atMostMs: 2_500 };
+
 export const statusCommand: Subcommand<typeof OPTIONS> = {
   name: 'status',
   args: '[address | deployment...]',
@@ -47,7 +51,7 @@ export const statusCommand: Subcommand<typeof OPTIONS> = {
   summary: 'show the nodes, roles, keys, memory and replication lag',
   description:
     'Show the nodes of the local cluster, or of the cluster or standalone server at an address. The exit code is 0 ' +
-    'if all nodes are running and agree on the topology, otherwise 1.',
+    'if all nodes are running, agree on the topology and have their replication links, otherwise 1.',
   options: OPTIONS,
   examples: ['status', 'status --watch', 'status --json --dir my-data', 'status redis://:password@10.0.0.1:7000'],
   run: runStatus,
@@ -74,9 +78,18 @@ async function runStatus(options: StatusOptions, terminal: Terminal, root: strin
   };
   const statuses = await (options.watch
     ? watch(read, terminal, { full: asText, json: options.json ? asJson : null })
-    : read());
+    : Promise.all(sources.map((source) => readOnceLinked(source.read))));
   if (!options.watch) terminal.print(options.json ? asJson(statuses, 2) : asText(statuses));
   return Math.max(...statuses.map(exitCodeOf));
+}
+
+/** Gives replicas a moment to connect, so that `status` does not fail straight after a failover or a restart. */
+async function readOnceLinked(read: () => Promise<Status>): Promise<Status> {
+  const attempt = async (): Promise<Status | null> => {
+    const status = await read();
+    return status.lacksOnlyLinks ? null : status;
+  };
+  return (await until(attempt, LINK_POLLING)) ?? read();
 }
 
 async function sourcesOf(options: StatusOptions, terminal: Terminal, root: string): Promise<Source[]> {
@@ -116,7 +129,7 @@ function deploymentSource(name: string, options: StatusOptions, root: string): S
 /** Prints the status of a data directory and returns the exit code. */
 export async function printLocalStatus(dir: ClusterDirectory, terminal: Terminal, root: string): Promise<number> {
   const target = await localTarget(dir, root);
-  const status = await readStatus(target, root);
+  const status = await readOnceLinked(() => readStatus(target, root));
   terminal.print(statusText(status, terminal, upCommandOf(target, root)));
   return exitCodeOf(status);
 }

@@ -15,8 +15,10 @@ export interface Status {
   readonly state: 'ok' | 'degraded' | 'down';
   readonly isStandalone?: boolean;
   readonly slotsCovered: number;
+  readonly isClusterDown?: boolean;
   /** A description of each problem. Empty if the cluster is healthy. */
   readonly problems: readonly string[];
+  readonly lacksOnlyLinks?: boolean;
   readonly nodes: readonly NodeRow[];
   readonly sentinels?: readonly SentinelRow[];
   readonly proxy?: LocalProxy;
@@ -32,14 +34,33 @@ export function withProxy(status: Status, proxy: LocalProxy | null): Status {
   return { ...status, proxy, state: 'degraded', problems };
 }
 
-export function statusOf(dir: string, { nodes, left = [], problems, slotsCovered, isStandalone }: Survey): Status {
-  const state = stateOf({ nodes, problems });
+export function statusOf(dir: string, survey: Survey): Status {
+  const {
+    nodes,
+    left = [],
+    problems,
+    lacksOnlyLinks = false,
+    slotsCovered,
+    isClusterDown = false,
+    isStandalone,
+  } = survey;
+  const state = stateOf(survey);
   const others = left.map(({ member, pid, id }) => ({ member, pid, id, line: null, hasLeft: true }));
-  return { dir, state, isStandalone, slotsCovered, problems, nodes: [...nodes, ...others] };
+  return {
+    dir,
+    state,
+    isStandalone,
+    slotsCovered,
+    isClusterDown,
+    problems,
+    lacksOnlyLinks,
+    nodes: [...nodes, ...others],
+  };
 }
 
-export function headlineOf({ dir, state, slotsCovered, isStandalone, sentinels }: Status): string {
+export function headlineOf({ dir, state, slotsCovered, isClusterDown, isStandalone, sentinels }: Status): string {
   if (sentinels) return `${dir}: ${state}, monitored by sentinels`;
+  if (isClusterDown) return `${dir}: ${state}, clients get CLUSTERDOWN for every slot`;
   return `${dir}: ${state}, ${isStandalone ? 'standalone' : `${slotsCovered} of ${SLOT_COUNT} slots are served`}`;
 }
 

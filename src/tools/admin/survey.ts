@@ -82,9 +82,13 @@ export interface Survey {
   readonly halfForgotten?: readonly NodeLine[];
   /** The CLUSTER NODES of each reachable node. */
   readonly views: readonly View[];
+  /** The slots that have a reachable primary. */
   readonly slotsCovered: number;
+  readonly isClusterDown?: boolean;
   /** A description of each problem. Empty if the deployment is healthy. */
   readonly problems: readonly string[];
+  /** True if the only problems are replicas without a link, as is normal for a moment after a failover or restart. */
+  readonly lacksOnlyLinks?: boolean;
   readonly credentials: Credentials;
 }
 
@@ -275,7 +279,7 @@ async function examine(contacts: readonly Contact[], isStandalone: boolean): Pro
     return connection ? [{ ...contact, ...member, connection }] : [];
   });
   const verdict = isStandalone
-    ? { topology: replicationTopologyOf(reachable), open: describeSplit(reachable), views: [] }
+    ? { topology: replicationTopologyOf(reachable), open: describeSplit(reachable), views: [], isClusterDown: false }
     : await verdictOf(reachable);
   return surveyOf(contacts, verdict, isStandalone);
 }
@@ -283,7 +287,7 @@ async function examine(contacts: readonly Contact[], isStandalone: boolean): Pro
 /** The verdict is that on the contacts that have a connection, in their order. */
 export function surveyOf(
   contacts: readonly Contact[],
-  { topology, open, views }: Pick<Verdict, 'topology' | 'open' | 'views'>,
+  { topology, open, views, isClusterDown }: Pick<Verdict, 'topology' | 'open' | 'views' | 'isClusterDown'>,
   isStandalone: boolean,
 ): Omit<Survey, 'credentials'> {
   const reachable = contacts.filter(({ connection }) => connection !== null);
@@ -298,17 +302,24 @@ export function surveyOf(
   const isAbsent = ({ id, host, port }: NodeLine) =>
     nodes.some((node) => node.line === null && (node.id === id || (node.host === host && node.member.port === port)));
   const halfForgotten = topology.unqueried.filter((line) => !isAbsent(line));
+  const unlinked = nodes.filter((node) => (isStandalone ? node.line?.linked === false : hasLostLink(node, nodes)));
   const problems = [
     ...contacts.flatMap(({ failure }) => failure ?? []),
     ...halfForgotten.map(
       ({ id }) => `a listed node was not found; if it has left, send CLUSTER FORGET ${id} to each node`,
     ),
-    ...nodes
-      .filter(({ line }) => isStandalone && line?.linked === false)
-      .map(({ member }) => `${member.name} has no link to its primary`),
+    ...unlinked.map(({ member }) => `${member.name} has no link to its primary`),
     ...open,
   ];
-  return { isStandalone, nodes, halfForgotten, views, slotsCovered: topology.slotsCovered, problems };
+  const { slotsCovered } = topology;
+  const lacksOnlyLinks = unlinked.length > 0 && unlinked.length === problems.length;
+  return { isStandalone, nodes, halfForgotten, views, slotsCovered, isClusterDown, problems, lacksOnlyLinks };
+}
+
+/** A full sync is no fault, and an unreachable primary is reported as a problem of its own. */
+function hasLostLink({ line, info }: SurveyedNode, nodes: readonly SurveyedNode[]): boolean {
+  const isDown = fieldOf(info, 'master_link_status') === 'down' && fieldOf(info, 'master_sync_in_progress') !== '1';
+  return isDown && nodes.some((primary) => isReachable(primary) && primary.id === line?.primaryId);
 }
 
 function usageOf(info: string, primaryInfo: string | undefined): Usage {

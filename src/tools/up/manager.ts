@@ -331,6 +331,8 @@ export interface Verdict {
   /** The same without the disputes. */
   readonly unready: readonly string[];
   readonly views: readonly View[];
+  /** True if each primary with slots answers with CLUSTERDOWN, so that not even its own slots are served. */
+  readonly isClusterDown: boolean;
 }
 
 export async function verdictOf(nodes: readonly ManagedNode[]): Promise<Verdict> {
@@ -360,7 +362,10 @@ export function judge(nodes: readonly NodeState[]): Verdict {
     if (problem !== null) unready.push(`${name} ${problem}`);
   }
   const unsettled = [...topology.disputes.map(describeDispute), ...unready];
-  return { topology, views, unsettled, unready, open: [...describeUnservedSlots(topology), ...unsettled] };
+  const open = [...describeUnservedSlots(topology), ...unsettled];
+  const owners = nodes.filter(({ view }) => view.lines.get(view.viewer)?.slots.length);
+  const isClusterDown = owners.length > 0 && owners.every(({ state }) => state === 'fail');
+  return { topology, views, unsettled, unready, open, isClusterDown };
 }
 
 /** Returns null if the node lacks CLUSTER INFO, as one of the course project may. */
