@@ -8,6 +8,7 @@ import { FILES } from '../embed/dev/directory.js';
 import { type Target, withSurvey } from '../tools/admin/survey.js';
 import { ClusterDirectory } from '../tools/up/cluster-directory.js';
 import { inspectionEntryOf } from '../tools/net/entry.js';
+import { Interrupted } from '../tools/net/errors.js';
 import { isPaused } from '../tools/running/processes.js';
 import { UserError } from '../tools/user-error.js';
 import { until } from '../tools/wait.js';
@@ -43,6 +44,7 @@ const OPTIONS = {
 
 /** A Redis replica tries to connect once a second. */
 const LINK_POLLING = { everyMs: 100, atMostMs: 2_500 };
+const MAX_SURVEYS = 3;
 
 export const statusCommand: Subcommand<typeof OPTIONS> = {
   name: 'status',
@@ -166,13 +168,23 @@ async function readDevelopment(dir: ClusterDirectory, options: ServerOptions, ro
 
 async function readServers(target: Target, root: string): Promise<Status> {
   // cluster.json is read each time, because nodes may be added or removed during --watch.
-  if ('dir' in target)
-    return withSurvey(await localTarget(target.dir, root), (survey) => statusOf(target.dir.displayPath, survey));
+  if ('dir' in target) return surveyStatus(target.dir.displayPath, await localTarget(target.dir, root));
   const address = formatAddress(target.address);
   try {
-    return await withSurvey(target, (survey) => statusOf(address, survey));
+    return await surveyStatus(address, target);
   } catch (error) {
     return downStatus(address, error);
+  }
+}
+
+/** A node that exits between two requests fails the survey. The next survey lists it as unreachable. */
+async function surveyStatus(name: string, target: Target): Promise<Status> {
+  for (let attempt = 1; ; attempt++) {
+    try {
+      return await withSurvey(target, (survey) => statusOf(name, survey));
+    } catch (error) {
+      if (!(error instanceof Interrupted) || attempt === MAX_SURVEYS) throw error;
+    }
   }
 }
 

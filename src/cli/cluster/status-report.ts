@@ -60,7 +60,7 @@ export function statusOf(dir: string, survey: Survey): Status {
 
 export function headlineOf({ dir, state, slotsCovered, isClusterDown, isStandalone, sentinels }: Status): string {
   if (sentinels) return `${dir}: ${state}, monitored by sentinels`;
-  if (isClusterDown) return `${dir}: ${state}, clients get CLUSTERDOWN for every slot`;
+  if (isClusterDown) return `${dir}: ${state}, every primary reports that the cluster is down`;
   return `${dir}: ${state}, ${isStandalone ? 'standalone' : `${slotsCovered} of ${SLOT_COUNT} slots are served`}`;
 }
 

@@ -5,7 +5,7 @@
 import type { Timer } from '../../base/host.js';
 import { type Address, formatAddress, resolveClusterPeer } from '../../client/address.js';
 import type { NodeLine } from '../../client/cluster-nodes.js';
-import { fieldOf, hasKeyspaceSection, keyCountsOf, parseInfo } from '../../client/info.js';
+import { fieldOf, hasKeyspaceSection, keyCountsOf, parseInfo, replicasOf } from '../../client/info.js';
 import { type Reply, ReplyError } from '../../resp/reply-reader.js';
 import type { ClusterDescription, ClusterDirectory, Member } from '../up/cluster-directory.js';
 import { Connection, type Credentials, needsMark } from '../net/connection.js';
@@ -317,9 +317,13 @@ export function surveyOf(
 }
 
 /** A full sync is no fault, and an unreachable primary is reported as a problem of its own. */
-function hasLostLink({ line, info }: SurveyedNode, nodes: readonly SurveyedNode[]): boolean {
-  const isDown = fieldOf(info, 'master_link_status') === 'down' && fieldOf(info, 'master_sync_in_progress') !== '1';
-  return isDown && nodes.some((primary) => isReachable(primary) && primary.id === line?.primaryId);
+function hasLostLink({ member, line, info }: SurveyedNode, nodes: readonly SurveyedNode[]): boolean {
+  if (fieldOf(info, 'master_link_status') !== 'down' || fieldOf(info, 'master_sync_in_progress') === '1') return false;
+  const primary = nodes.find((node) => isReachable(node) && node.id === line?.primaryId);
+  if (primary === undefined) return false;
+  // During `repl-diskless-sync-delay`, only the primary shows that a sync has begun.
+  const syncing = replicasOf(parseInfo(primary.info)).filter(({ state }) => state !== 'online');
+  return !syncing.some(({ port }) => port === member.port || port === line?.port);
 }
 
 function usageOf(info: string, primaryInfo: string | undefined): Usage {

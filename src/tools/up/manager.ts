@@ -331,7 +331,7 @@ export interface Verdict {
   /** The same without the disputes. */
   readonly unready: readonly string[];
   readonly views: readonly View[];
-  /** True if each primary with slots answers with CLUSTERDOWN, so that not even its own slots are served. */
+  /** True if each primary with slots has `cluster_state:fail`, and so refuses commands for its own slots too. */
   readonly isClusterDown: boolean;
 }
 

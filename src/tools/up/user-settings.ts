@@ -134,8 +134,9 @@ function directivesOf(pattern: string, parents: readonly string[]): Directive[] 
       if (name === '' || name.startsWith('#')) return [];
       const origin = `${shownPath}, at line ${i + 1}`;
       // The nodes would get an empty string, which for `requirepass` means no password.
-      if (value === '' && /^[a-z][\w.-]*$/.test(name) && !MAY_LACK_VALUE.includes(name))
-        throw new UserError(`${origin}: ${name} has no value. Add one, or remove the line`);
+      const loneName = value === '' ? (argsOf(name)[0] ?? '') : '';
+      if (/^[a-z][\w.-]*$/.test(loneName) && !MAY_LACK_VALUE.includes(loneName))
+        throw new UserError(`${origin}: ${loneName} has no value. Add one, or remove the line`);
       if (name === 'include') return directivesOf(resolve(dirname(path), pathIn(value)), [...parents, path]);
       const setting: Setting = READ_PATH.test(name) ? withAbsolutePath([name, value], dirname(path)) : [name, value];
       return [{ setting, origin }];

@@ -36,8 +36,8 @@ describe.each([
   });
 });
 
-test('a directive without a value is refused, unless Redis accepts that', async () => {
-  writeFileSync(inProject('redis.conf'), 'save\nrequirepass \n');
+test.each(['requirepass ', '"requirepass"'])('%s without a value is refused, unlike save', async (line) => {
+  writeFileSync(inProject('redis.conf'), `save\n${line}\n`);
   const err = expect.stringContaining('redis.conf, at line 2: requirepass has no value');
   expect(await sextet('exec --conf redis.conf -- node --version')).toEqual({ code: 1, err });
 });
