@@ -113,3 +113,9 @@ test('the file cannot turn off what durability quorum needs', async () => {
   await start(null, ['durability', 'quorum'], ['appendonly', 'yes']);
   expect((await start(write('redis.conf', 'appendonly no\n')))('appendonly')).toEqual(['yes']);
 });
+
+test('a directive without a value also stops a start that only remembers the file', async () => {
+  await start(write('redis.conf', 'hz 20\n'));
+  write('redis.conf', 'hz 30\nrequirepass\n');
+  await expect(start(null)).rejects.toThrow('at line 2: requirepass has no value');
+});

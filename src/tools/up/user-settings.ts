@@ -54,6 +54,9 @@ interface Directive {
   readonly origin: string;
 }
 
+/** Unlike a file that cannot be read, this also stops a start that only remembers the file. */
+class DirectiveError extends UserError {}
+
 const READ_PATH = /^(aclfile|tls-.*-file|tls-ca-cert-dir)$/;
 const WRITTEN_PATH = /^(logfile|pidfile|unixsocket)$/;
 
@@ -136,7 +139,7 @@ function directivesOf(pattern: string, parents: readonly string[]): Directive[] 
       // The nodes would get an empty string, which for `requirepass` means no password.
       const loneName = value === '' ? (argsOf(name)[0] ?? '') : '';
       if (/^[a-z][\w.-]*$/.test(loneName) && !MAY_LACK_VALUE.includes(loneName))
-        throw new UserError(`${origin}: ${loneName} has no value. Add one, or remove the line`);
+        throw new DirectiveError(`${origin}: ${loneName} has no value. Add one, or remove the line`);
       if (name === 'include') return directivesOf(resolve(dirname(path), pathIn(value)), [...parents, path]);
       const setting: Setting = READ_PATH.test(name) ? withAbsolutePath([name, value], dirname(path)) : [name, value];
       return [{ setting, origin }];
@@ -181,7 +184,7 @@ function confChangeOf(dir: ClusterDirectory, { conf, settings, resets }: UserSet
   try {
     file = readUserConf(paths);
   } catch (error) {
-    if (given.length > 0 || !(error instanceof UserError)) throw error;
+    if (given.length > 0 || !(error instanceof UserError) || error instanceof DirectiveError) throw error;
     return { ...unchanged, notes: [`${error.message}. The nodes keep the settings of their last start.`] };
   }
   const linesOf = (name: string) => file.settings.filter(([other]) => other === name);
