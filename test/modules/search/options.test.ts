@@ -52,3 +52,17 @@ test.each([
     call(line);
   expect(raw(`FT.SEARCH j * NOCONTENT SORTBY v DIALECT ${dialect}`).match(/[xy]/g)).toEqual(order.split(' '));
 });
+
+// The results are those of RediSearch 2.10.5.
+test.each([
+  ['NOFIELDS SCHEMA', 'smyth', '*2 :1 $1 a'],
+  ['NOFIELDS SCHEMA', 'smyth=>{$phonetic:true}', '*2 :1 $1 a'],
+  ['SCHEMA', 'smyth', '*1 :0'],
+  ['SCHEMA', 'smyth=>{$phonetic:true}', '*1 :0'],
+])('INFIELDS applies after the expansion: %s, %s', (schema, query, reply) => {
+  const { call, raw } = startSearch('redis-7.0');
+  call(`FT.CREATE i ${schema} t TEXT PHONETIC dm:en u TEXT`);
+  call('HSET a t smith u x');
+  call('HSET b t x u smith');
+  expect(words(raw(`FT.SEARCH i ${query} INFIELDS 1 u NOCONTENT DIALECT 2`))).toBe(reply);
+});

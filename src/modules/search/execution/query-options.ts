@@ -4,7 +4,7 @@ import { type Arguments, fail, toInteger } from '../arguments.js';
 import type { SearchIndex } from '../index/search-index.js';
 import { createNode, type QueryNode } from '../query/ast.js';
 import { type Expander, expandQuery } from '../query/expand.js';
-import { parseQuery } from '../query/parser.js';
+import { parseQuery, restrictToFields } from '../query/parser.js';
 import { checkFilter, checkOrdering } from '../query/validate.js';
 import type { Field } from '../schema/definition.js';
 import type { Search } from '../search.js';
@@ -136,8 +136,7 @@ export function prepareQuery(search: Search, index: SearchIndex, options: QueryO
   if (profile.searchRefusesMore && options.expand && options.hasDialect && dialect < 3)
     fail('EXPAND format requires dialect 3 or greater');
   const stopWords = options.noStopWords ? NO_STOP_WORDS : index.stopWords;
-  const inFields = options.inFields?.length ? options.inFields : null;
-  let root = parseQuery(options.text, { profile, definition, dialect, params, stopWords, inFields, inOrder });
+  let root = parseQuery(options.text, { profile, definition, dialect, params, stopWords, inOrder });
   if (profile.searchChecksFields && dialect > 1) for (const filter of options.filters) checkFilter(filter, definition);
   const isPositional = inOrder || options.slop >= 0;
   if (profile.searchRefusesMore && (isPositional || options.text.includes('=>')))
@@ -148,6 +147,8 @@ export function prepareQuery(search: Search, index: SearchIndex, options: QueryO
     const stem = stemmerFor(options.language ?? definition.language, search.context.library);
     root = expandQuery(root, { profile, definition, synonyms, stem, expander: options.expander });
   }
+  // The real module checks and expands a query as if it had no INFIELDS.
+  if (options.inFields?.length) restrictToFields(root, definition, options.inFields);
   return options.rewrite?.(root) ?? root;
 }
 

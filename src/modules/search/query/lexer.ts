@@ -14,8 +14,6 @@ export interface QueryContext {
   readonly dialect: number;
   readonly params: ReadonlyMap<string, string> | null;
   readonly stopWords: StopWords;
-  /** INFIELDS. */
-  readonly inFields?: readonly string[] | null;
   /** INORDER. */
   readonly inOrder: boolean;
 }

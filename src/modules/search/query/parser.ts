@@ -3,7 +3,7 @@ import { SearchError } from '../search-error.js';
 import { foldCase } from '../text/case.js';
 import { removeEscapes, SEPARATORS } from '../text/characters.js';
 import { parseNumber } from '../number-text.js';
-import { type FieldType, findField } from '../schema/definition.js';
+import { type FieldType, findField, type IndexDefinition } from '../schema/definition.js';
 import { childrenOf, createNode, type GroupNode, type QueryNode } from './ast.js';
 import { parseAttributes } from './attributes.js';
 import { parseBrackets, parseComparison, parseKnn, parseMissing, parseTags } from './field-clauses.js';
@@ -61,7 +61,6 @@ export function parseQuery(text: string, context: QueryContext): QueryNode {
   const root = new Parser(lexer, text).query() ?? createNode({ kind: 'empty' });
   lexer.finish();
   validateQuery(root, context);
-  if (context.inFields != null) restrict(root, textFields(context, context.inFields));
   return root;
 }
 
@@ -251,7 +250,7 @@ class Parser {
     const clause = this.expression('field', !lexer.isLegacy);
     for (const field of fields) lexer.checkType(field, 'TEXT');
     const names = fields.map(({ name }) => name);
-    if (clause !== null) restrict(clause, textFields(lexer.context, names));
+    if (clause !== null) restrictToFields(clause, lexer.context.definition, names);
     return clause;
   }
 
@@ -281,11 +280,12 @@ function termNode(text: string, verbatim: boolean): QueryNode {
   return createNode({ kind: 'term', text, expanded: false, verbatim });
 }
 
-function textFields({ definition }: QueryContext, names: readonly string[]): string[] {
+/** Limits the text clauses to those of the named fields that are indexed as TEXT. */
+export function restrictToFields(node: QueryNode, definition: IndexDefinition, names: readonly string[]): void {
   const found: string[] = [];
   for (const { type, name, noIndex } of definition.fields)
     if (type === 'TEXT' && !noIndex && names.includes(name)) found.push(name);
-  return found;
+  restrict(node, found);
 }
 
 function restrict(node: QueryNode, fields: readonly string[]): void {
