@@ -81,12 +81,10 @@ export async function checkMove(
   survey: Survey,
   transfers: readonly Transfer<ReachableNode>[],
 ): Promise<() => Promise<void>> {
-  await requireCommands((await Promise.all(transfers.map((transfer) => needsOf(survey, transfer)))).flat());
-  for (const transfer of transfers) {
-    await requireDatabases(transfer);
-    if (!isSameVersion(transfer.from.info, transfer.to.info) && !(await canMoveAtomically(transfer)))
-      await requireReadableKeys(transfer);
-  }
+  const isAtomic = await Promise.all(transfers.map(canMoveAtomically));
+  const keyByKey = transfers.filter((_, i) => !isAtomic[i]);
+  await checkKeyByKey(survey, keyByKey);
+  for (const transfer of transfers) await requireDatabases(transfer);
   const preparations: (() => Promise<void>)[] = [];
   for (const to of new Set(transfers.map((one) => one.to))) {
     await requireWritable(to);
@@ -116,9 +114,13 @@ async function requireDatabases({ from, to }: Transfer<ReachableNode>): Promise<
   );
 }
 
-async function needsOf(survey: Survey, transfer: Transfer<ReachableNode>): Promise<Need[]> {
-  if (await canMoveAtomically(transfer)) return [];
-  const { from, to } = transfer;
+async function checkKeyByKey(survey: Survey, transfers: readonly Transfer<ReachableNode>[]): Promise<void> {
+  await requireCommands(transfers.flatMap((transfer) => needsOf(survey, transfer)));
+  for (const transfer of transfers)
+    if (!isSameVersion(transfer.from.info, transfer.to.info)) await requireReadableKeys(transfer);
+}
+
+function needsOf(survey: Survey, { from, to }: Transfer<ReachableNode>): Need[] {
   const needs: Need[] = [
     [from, ['CLUSTER SETSLOT', 'CLUSTER GETKEYSINSLOT', 'MIGRATE']],
     [to, ['CLUSTER SETSLOT', 'SELECT', 'RESTORE-ASKING']],
@@ -138,8 +140,12 @@ export async function move(
   const prepare = await checkMove(operator, survey, transfers);
   operator.onPlan?.(transfers, false);
   await prepare();
-  const onProgress = (done: number, total: number): void => operator.onProgress?.(done, total);
-  await runTransfers(survey, transfers, { ...controlOf(operator), onProgress }).finally(async () => {
+  const control: ReshardControl = {
+    ...controlOf(operator),
+    checkFallback: (rest) => checkKeyByKey(survey, rest),
+    onProgress: (done, total) => operator.onProgress?.(done, total),
+  };
+  await runTransfers(survey, transfers, control).finally(async () => {
     for (const node of new Set(transfers.flatMap(({ from, to }) => [from, to]))) await reportEvictions(operator, node);
   });
   const toNew = transfers.filter(({ to }) => to.line.slots.length === 0);

@@ -34,6 +34,8 @@ export interface ReshardControl {
   readonly isResumed?: boolean;
   /** Throws `NoRoom` if the keys do not fit. With this check, the slots of a target that runs full are taken back. */
   requireRoom?(transfers: readonly Transfer<ReachableNode>[]): Promise<void>;
+  /** Throws if the transfers cannot move key by key. Called when a node has declined an atomic migration. */
+  checkFallback?(transfers: readonly Transfer<ReachableNode>[]): Promise<void>;
   onProgress?(movedSlots: number, totalSlots: number): void;
   /** Called after each group of slots. An atomic migration reports no keys. */
   onMoved?(group: Transfer<ReachableNode>, keys: KeyCounts): void;
@@ -86,9 +88,15 @@ class Reshard {
     const moves: (KeyMove | null)[] = [];
     for (const transfer of transfers)
       moves.push(!control.migrate && (await canMoveAtomically(transfer)) ? null : await this.keyMoveOf(transfer));
+    let hasFallenBack = false;
     for (const [i, transfer] of transfers.entries()) {
       try {
         const left = control.migrate ? transfer.slots : await this.moveAtomically(transfer);
+        if (left.length > 0 && moves[i] === null && !hasFallenBack) {
+          hasFallenBack = true;
+          // The cause, such as a missing permission or `masterauth`, usually applies to the later transfers too.
+          await control.checkFallback?.([{ ...transfer, slots: left }, ...transfers.slice(i + 1)]);
+        }
         if (left.length > 0)
           await this.moveInGroups({ ...(moves[i] ?? (await this.keyMoveOf(transfer))), slots: left });
       } catch (error) {
@@ -179,22 +187,23 @@ class Reshard {
     const isFull = error instanceof NoRoom || (error instanceof TargetFull && control.requireRoom !== undefined);
     if (isFull && cleanup.failure === null) {
       this.done.push({ ...transfer, slots: cleanup.moved });
-      const count = await this.takeBack({ ...transfer, slots: cleanup.open });
+      const outcome = await this.takeBack({ ...transfer, slots: cleanup.open });
       const refusal = error instanceof NoRoom ? error : new NoRoom(`${error.problem}\n${cureFor(transfer.to)}`);
-      const taken = `The move was taken back: ${counted(count, 'slot has', 'slots have')} returned, and no slot is open.`;
-      return amend(refusal, 'problem', count === 0 ? '' : taken);
+      return amend(refusal, 'problem', outcome);
     }
     if (open === null) return error;
     const progress = `${this.moved + cleanup.moved.length} of ${this.total} slots have moved.`;
     return amend(error, 'problem', `${progress} ${describeCleanup(transfer, cleanup, control)}`);
   }
 
-  /** Returns what a full target has received: the keys of the slots that are still open, and then the other slots. */
-  private async takeBack({ from, to, slots }: Transfer<ReachableNode>): Promise<number> {
+  /**
+   * Moves back what a full target has received: the keys of the slots that are still open, and then the other slots.
+   * Returns a description of the outcome.
+   */
+  private async takeBack({ from, to, slots }: Transfer<ReachableNode>): Promise<string> {
     await setSlots(from, slots, 'STABLE');
     if (slots.length > 0) await returnKeys(this.survey, { from: to, to: from, slots });
     const received = this.done.filter((group) => group.to === to);
-    // A primary that loses its last slot would become a replica.
     const kept = to.line.slots.length === 0 ? received.flatMap((group) => group.slots)[0] : undefined;
     const returns: Transfer<ReachableNode>[] = [];
     for (const source of new Set(received.map((group) => group.from))) {
@@ -204,7 +213,10 @@ class Reshard {
     }
     if (returns.length > 0) await waitForAgreement(this.survey.nodes.filter(isReachable));
     await runTransfers(this.survey, returns, {});
-    return returns.reduce((sum, one) => sum + one.slots.length, slots.length);
+    const count = returns.reduce((sum, one) => sum + one.slots.length, slots.length);
+    const returned = `The move was taken back: ${counted(count, 'slot has', 'slots have')} returned, and no slot is open.`;
+    const stays = `Slot ${kept} stays on ${to.member.name}, because a primary that loses its last slot becomes a replica.`;
+    return [...(count > 0 ? [returned] : []), ...(kept === undefined ? [] : [stays])].join('\n');
   }
 }
 

@@ -44,3 +44,16 @@ test.each([
   const { violation, counts } = await finish(runSeed(adminSimulation({ operation, fault, step }), options));
   expect([violation, counts[counted]]).toEqual([null, 1]);
 });
+
+test('a move that falls back from atomic migration checks its permissions first', { timeout: TIMEOUT_MS }, async () => {
+  const features = ['key-by-key', 'outdated-node', 'refused-command'];
+  const { violation, counts } = await runSimulation('admin', { seed: 238_664_663, features });
+  expect(violation).toBe(null);
+  expect(counts.refusals).toBeGreaterThan(0);
+});
+
+test('a new primary that runs full keeps only the slot that the error names', { timeout: TIMEOUT_MS }, async () => {
+  const features = ['databases', 'full-node', 'unsynced-replica'];
+  const { violation, allowances } = await runSimulation('admin', { seed: 238_664_712, features });
+  expect([violation, allowances['kept-slot']]).toEqual([null, 1]);
+});

@@ -106,7 +106,9 @@ export class Trials {
     world.checkOutside();
     if (error) {
       counts.refusals++;
-      const changed = world.changesSince(run);
+      const kept = /^Slot (\d+) stays on/m.exec(error.message)?.[1];
+      if (kept !== undefined) sim.allowances.use('kept-slot', run);
+      const changed = world.changesSince(run, kept === undefined ? undefined : Number(kept));
       if (mistake.cause === null) complain(PROMISES.repaired, `it fails: ${error.message}`);
       else if (changed !== null) complain(PROMISES.refused, `${changed}, and it says: ${error.message}`);
       else if (!mistake.cause.test(error.message)) complain(PROMISES.refused, `it only says: ${error.message}`);

@@ -56,6 +56,9 @@ export interface Operation {
   rival(random: Random): Operation | null;
 }
 
+/** The state of a member at one moment, as text. */
+type Description = (ignoredSlot?: number) => string;
+
 /** One run of the tool. `end` is null while it runs, and stays so if it is killed. */
 export interface ToolRun {
   readonly process: ToolProcess;
@@ -63,7 +66,7 @@ export interface ToolRun {
   readonly steps: string[];
   hasChanged: boolean;
   /** The role, slots and peers of each member before the run. */
-  before: ReadonlyMap<Machine, string>;
+  before: ReadonlyMap<Machine, Description>;
   isKilled: boolean;
   end: { readonly error: UserError | null } | null;
 }
@@ -270,17 +273,25 @@ export class World {
   }
 
   /** Describes the first member that differs from its state before the run, or returns null. */
-  changesSince({ before }: ToolRun): string | null {
-    const changed = [...before].find(([machine, state]) => this.describe(machine) !== state);
-    return changed ? `${changed[0].name} was ${changed[1]} and is ${this.describe(changed[0])}` : null;
+  changesSince({ before }: ToolRun, ignoredSlot?: number): string | null {
+    for (const [machine, earlier] of before) {
+      const [was, is] = [earlier(ignoredSlot), this.describe(machine)(ignoredSlot)];
+      if (was !== is) return `${machine.name} was ${was} and is ${is}`;
+    }
+    return null;
   }
 
-  private describe(machine: Machine): string {
+  private describe(machine: Machine): Description {
     const cluster = this.clusterOf(machine);
-    if (cluster === undefined) return 'down';
-    const slots = `${formatRanges(rangesOf(this.slotsOf(machine)))}${cluster.moves.isEmpty ? '' : ', some open'}`;
-    const role = cluster.role === 'primary' ? `a primary of [${slots}]` : `a replica of ${cluster.shardPrimaryId}`;
-    return `${role} among ${this.peersOf(machine)} nodes`;
+    if (cluster === undefined) return () => 'down';
+    const { role, shardPrimaryId } = cluster;
+    const [slots, peers] = [this.slotsOf(machine), this.peersOf(machine)];
+    const open = cluster.moves.isEmpty ? '' : ', some open';
+    return (ignoredSlot) => {
+      const ranges = formatRanges(rangesOf(slots.filter((slot) => slot !== ignoredSlot)));
+      const place = role === 'primary' ? `a primary of [${ranges}${open}]` : `a replica of ${shardPrimaryId}`;
+      return `${place} among ${peers} nodes`;
+    };
   }
 
   // ── the keys ──────────────────────────────────────────────────────────────
