@@ -300,7 +300,11 @@ export const PARTS = [
     long: ['', '--kills'],
   }),
   part('cluster-mistakes', "changes of a cluster beside an operator's mistakes", js('cluster/mistakes.mjs'), {
-    ci: ['--servers real --cases once,forced,another,memory,ACL,idle,copies', '--servers redis8 --cases min-replicas'],
+    ci: [
+      '--servers real --cases once,forced,another,memory,ACL,idle,copies',
+      '--servers redis8 --cases min-replicas',
+      '--servers ours --cases atomically',
+    ],
     release: ['--servers ours,real'],
     long: ['--servers ours,real,valkey,redis8'],
   }),

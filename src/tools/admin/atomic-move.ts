@@ -10,6 +10,7 @@ import { arrayOf } from '../net/reply-decoder.js';
 import { formatRanges, rangesOf } from '../plan.js';
 import { needsReplicasToWrite } from './acceptance.js';
 import { ask, infoOf, missingAfter, ownLineOf, recordsIn, send, waitUntil } from './operations.js';
+import { refusalsOf } from './permissions.js';
 import type { Transfer } from './rebalance-plan.js';
 import type { ReachableNode } from './survey.js';
 
@@ -86,6 +87,16 @@ async function attempt(move: AtomicMove, check: Check): Promise<AtomicResult> {
 
 export async function canMoveAtomically(pair: Pick<AtomicMove, 'from' | 'to'>): Promise<boolean> {
   return (await sharedProtocolOf(pair)) !== null;
+}
+
+/** Like `canMoveAtomically`, but also false if the user may not start the migration. */
+export async function mayMoveAtomically({ from, to }: Pick<AtomicMove, 'from' | 'to'>): Promise<boolean> {
+  const protocol = await sharedProtocolOf({ from, to });
+  if (protocol === null) return false;
+  const refusals = await refusalsOf(
+    protocol === 'redis' ? [to, ['CLUSTER MIGRATION']] : [from, ['CLUSTER MIGRATESLOTS']],
+  );
+  return refusals.length === 0;
 }
 
 async function sharedProtocolOf({ from, to }: Pick<AtomicMove, 'from' | 'to'>): ReturnType<typeof protocolOf> {

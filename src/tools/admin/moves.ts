@@ -4,7 +4,7 @@ import { ReplyError } from '../../resp/reply-reader.js';
 import { layoutDisputesOf } from '../topology.js';
 import { counted } from '../user-error.js';
 import { requireReadableKeys, requireWritable } from './acceptance.js';
-import { awaitRunningMoves, canMoveAtomically } from './atomic-move.js';
+import { awaitRunningMoves, mayMoveAtomically } from './atomic-move.js';
 import { awaitIndexes, checkDefinitions, isSameVersion } from './definitions.js';
 import { Refusal } from './errors.js';
 import {
@@ -81,7 +81,7 @@ export async function checkMove(
   survey: Survey,
   transfers: readonly Transfer<ReachableNode>[],
 ): Promise<() => Promise<void>> {
-  const isAtomic = await Promise.all(transfers.map(canMoveAtomically));
+  const isAtomic = await Promise.all(transfers.map(mayMoveAtomically));
   const keyByKey = transfers.filter((_, i) => !isAtomic[i]);
   await checkKeyByKey(survey, keyByKey);
   for (const transfer of transfers) await requireDatabases(transfer);
@@ -142,7 +142,7 @@ export async function move(
   await prepare();
   const control: ReshardControl = {
     ...controlOf(operator),
-    checkFallback: (rest) => checkKeyByKey(survey, rest),
+    checkFallback: (transfer) => checkKeyByKey(survey, [transfer]),
     onProgress: (done, total) => operator.onProgress?.(done, total),
   };
   await runTransfers(survey, transfers, control).finally(async () => {

@@ -15,6 +15,8 @@ const PROBES = {
   'CLUSTER FORGET':          [INVALID],
   'CLUSTER GETKEYSINSLOT':   [INVALID, INVALID],
   'CLUSTER MEET':            [INVALID, INVALID],
+  'CLUSTER MIGRATESLOTS':    [INVALID, INVALID],
+  'CLUSTER MIGRATION':       [INVALID, INVALID],
   'CLUSTER REPLICATE':       [INVALID],
   'CLUSTER RESET':           [INVALID],
   'CLUSTER SETSLOT':         [INVALID, INVALID],
@@ -33,14 +35,16 @@ export type Need = readonly [node: CommandTarget, commands: readonly (keyof type
 /** A user may lack only the permission for the probe's key. */
 const REFUSED = /^NOPERM .*permissions to run|^ERR unknown (sub)?command/i;
 
+/** Describes each of the commands that the node refuses. */
+export async function refusalsOf([node, names]: Need): Promise<string[]> {
+  const probes = names.map((name) => [...name.split(' '), ...PROBES[name]]);
+  const replies = await askBatch(node, probes);
+  const refused = names.filter((_, i) => replies[i] instanceof ReplyError && REFUSED.test(replies[i].text));
+  return refused.map((name) => `${node.member.name} refuses ${name}`);
+}
+
 export async function requireCommands(needs: readonly Need[]): Promise<void> {
-  const probe = async ([node, names]: Need): Promise<string[]> => {
-    const probes = names.map((name) => [...name.split(' '), ...PROBES[name]]);
-    const replies = await askBatch(node, probes);
-    const refused = names.filter((_, i) => replies[i] instanceof ReplyError && REFUSED.test(replies[i].text));
-    return refused.map((name) => `${node.member.name} refuses ${name}`);
-  };
-  const refusals = new Set((await Promise.all(needs.map(probe))).flat());
+  const refusals = new Set((await Promise.all(needs.map(refusalsOf))).flat());
   if (refusals.size === 0) return;
   throw new Refusal(
     `The operation needs commands that are denied to this user, or renamed:\n${firstFew([...refusals])}\n` +

@@ -34,8 +34,8 @@ export interface ReshardControl {
   readonly isResumed?: boolean;
   /** Throws `NoRoom` if the keys do not fit. With this check, the slots of a target that runs full are taken back. */
   requireRoom?(transfers: readonly Transfer<ReachableNode>[]): Promise<void>;
-  /** Throws if the transfers cannot move key by key. Called when a node has declined an atomic migration. */
-  checkFallback?(transfers: readonly Transfer<ReachableNode>[]): Promise<void>;
+  /** Throws if the slots cannot move key by key. Called when a node has declined an atomic migration. */
+  checkFallback?(transfer: Transfer<ReachableNode>): Promise<void>;
   onProgress?(movedSlots: number, totalSlots: number): void;
   /** Called after each group of slots. An atomic migration reports no keys. */
   onMoved?(group: Transfer<ReachableNode>, keys: KeyCounts): void;
@@ -88,15 +88,10 @@ class Reshard {
     const moves: (KeyMove | null)[] = [];
     for (const transfer of transfers)
       moves.push(!control.migrate && (await canMoveAtomically(transfer)) ? null : await this.keyMoveOf(transfer));
-    let hasFallenBack = false;
     for (const [i, transfer] of transfers.entries()) {
       try {
         const left = control.migrate ? transfer.slots : await this.moveAtomically(transfer);
-        if (left.length > 0 && moves[i] === null && !hasFallenBack) {
-          hasFallenBack = true;
-          // The cause, such as a missing permission or `masterauth`, usually applies to the later transfers too.
-          await control.checkFallback?.([{ ...transfer, slots: left }, ...transfers.slice(i + 1)]);
-        }
+        if (left.length > 0 && moves[i] === null) await this.checkFallback({ ...transfer, slots: left });
         if (left.length > 0)
           await this.moveInGroups({ ...(moves[i] ?? (await this.keyMoveOf(transfer))), slots: left });
       } catch (error) {
@@ -136,6 +131,14 @@ class Reshard {
       this.record(group, new Map());
     }
     return [];
+  }
+
+  /** Some causes, such as a source without `masterauth`, show only in the attempt, perhaps after other transfers. */
+  private async checkFallback(transfer: Transfer<ReachableNode>): Promise<void> {
+    await this.control.checkFallback?.(transfer).catch((error: unknown) => {
+      if (!(error instanceof UserError) || this.moved === 0) throw error;
+      throw amend(error, 'problem', `${this.moved} of ${this.total} slots have moved. No slot is open.`);
+    });
   }
 
   /** Any other failure of the check is left to the next command for that node. */

@@ -347,6 +347,45 @@ const CASES = {
     await scene.expectRefusal(removal(leaving, staying), /refuses SELECT/);
   },
 
+  async 'an ACL user who may not migrate atomically from one of two sources'(scene) {
+    const config = scene.kind === 'ours' ? { compat: 'valkey-9' } : {};
+    const [[first], [second], [target]] = await scene.form([1, 1, 1], { owners: 2, config });
+    await scene.fill(500);
+    const isValkey = ['ours', 'valkey'].includes(scene.kind);
+    const deny = (node, command) => node.call('ACL', 'SETUSER', 'default', `-${command}`);
+    const rebalance = ['rebalance', first.port];
+    for (const source of [first, second]) {
+      await deny(source, 'migrate');
+      if (isValkey) await deny(source, 'cluster|migrateslots');
+      // In Redis 8, the target starts the migration.
+      if (scene.kind === 'redis8') await deny(target, 'cluster|migration');
+      const cause = new RegExp(`${source.port} refuses MIGRATE`);
+      for (const args of [[...rebalance, '--dry-run'], rebalance]) await scene.expectRefusal(args, cause);
+      for (const node of scene.nodes) await node.call('ACL', 'SETUSER', 'default', '+@all');
+    }
+    if (isValkey) await Promise.all([deny(first, 'cluster|migrateslots'), deny(second, 'migrate')]);
+    await scene.succeed(rebalance);
+    await scene.expectAllKeys();
+  },
+
+  async 'a source that cannot log in to migrate atomically, and may not run MIGRATE'(scene) {
+    const config = { masteruser: 'nobody', masterauth: 'wrong', ...(scene.kind === 'ours' && { compat: 'valkey-9' }) };
+    const [[first], [second]] = await scene.form([1, 1, 1], { owners: 2, config });
+    await scene.fill(500);
+    const rebalance = ['rebalance', first.port];
+    for (const source of [first, second]) await source.call('ACL', 'SETUSER', 'default', '-migrate');
+    // Redis 8 migrates without masterauth, and Redis 7.0 needs MIGRATE on all sources from the start.
+    if (scene.kind === 'redis8') return scene.succeed(rebalance).then(() => scene.expectAllKeys());
+    await scene.expectRefusal(rebalance, /refuses MIGRATE/);
+    await first.call('ACL', 'SETUSER', 'default', '+migrate');
+    if (scene.kind === 'real') return scene.expectRefusal(rebalance, /refuses MIGRATE/);
+    const { code, output } = await scene.launch(rebalance).ended;
+    expect(code === 1 && /refuses MIGRATE.*2730 of 5461 slots have moved/s.test(output), output);
+    await second.call('ACL', 'SETUSER', 'default', '+migrate');
+    await scene.succeed(rebalance);
+    await scene.expectAllKeys();
+  },
+
   async 'a password for a cluster without one, the plain port of a TLS cluster, and a short idle timeout'(scene) {
     const { directives } = await makeCredentials();
     const secure = async () => {
