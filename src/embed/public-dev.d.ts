@@ -45,4 +45,11 @@ export interface DevOptions extends Pick<CommonOptions, 'like' | 'compat' | 'mod
    * @default false
    */
   readonly rest?: boolean | RestOptions;
+  /**
+   * Uses a development server even if `NODE_ENV` is [`production`](DEVELOPMENT.md#production), where the call otherwise
+   * rejects. Instances on different machines then share no data and no locks.
+   *
+   * @default false
+   */
+  readonly allowInProduction?: boolean;
 }

@@ -4,7 +4,7 @@ import { type RestChoices, restLines } from '../../tools/up/rest-endpoint.js';
 import { affectsReplies, COMMON_RULES, checkStartOptions, configLines, PORT, REST, restOptionsOf } from '../options.js';
 import { HOST } from '../ports.js';
 import type { DevOptions } from '../public-dev.js';
-import { invalidOption, type Rules, TEXT } from '../validate.js';
+import { BOOLEAN, invalidOption, type Rules, TEXT } from '../validate.js';
 
 export interface Settings {
   /** 0 stands for any port. A running server has its actual port here. */
@@ -17,7 +17,17 @@ export interface Settings {
 }
 
 const { like, compat, modules, password, config } = COMMON_RULES;
-const RULES: Rules<DevOptions> = { dir: TEXT, port: PORT, like, compat, modules, password, config, rest: REST };
+const RULES: Rules<DevOptions> = {
+  dir: TEXT,
+  port: PORT,
+  like,
+  compat,
+  modules,
+  password,
+  config,
+  rest: REST,
+  allowInProduction: BOOLEAN,
+};
 
 /** `always` would cost each write 5 to 20 ms on macOS. `runServer` makes `everysec` survive a killed process. */
 const DEFAULT_LINES = ['compat redis-7.0', `bind ${HOST}`, 'save ""', 'appendonly yes', 'appendfsync everysec'];

@@ -45,11 +45,13 @@ function createClient(variable: string): DevClient {
 }
 
 async function useServer(options: api.DevOptions, variable: string): Promise<DevServer> {
-  if (globals[STATE] === undefined) {
-    globals[STATE] = { client: createClient(variable) };
-    const warning = `NODE_ENV is production, but ${variable} is not set. Using a local development server.`;
-    if (process.env.NODE_ENV === 'production') process.emitWarning(warning, 'SextetWarning');
-  }
+  if (process.env.NODE_ENV === 'production' && options?.allowInProduction !== true)
+    throw new Error(
+      `NODE_ENV is production, but ${variable} is not set. With a development server, each instance of the ` +
+        `application would have its own data and locks. Set ${variable}. To try a production build on this ` +
+        'machine, run it with `sextet exec --dir .sextet --`, or pass the option allowInProduction: true.',
+    );
+  globals[STATE] ??= { client: createClient(variable) };
   const server = await globals[STATE].client.use(options);
   if (server.rest && !restUrl()) {
     Object.assign(process.env, server.rest.env);

@@ -9,14 +9,14 @@ import path = require('node:path');
 /** The value that this plugin gave `REDIS_URL`. After a restart of Vite, it must not count as the user's. */
 let assignedUrl: string | undefined;
 
-async function configure(options: DevOptions, config: UserConfig, { mode }: ConfigEnv): Promise<UserConfig> {
+async function configure(options: DevOptions, config: UserConfig, env: ConfigEnv): Promise<UserConfig> {
   const vite = await import('vite');
   const root = path.resolve(config.root ?? '');
   const bundle: { findDevDirectory: typeof findDevDirectory } = require('../bin/run-bundle.js').loadBundle('cli');
   const dir = bundle.findDevDirectory(options.dir, root);
   const { envDir = '' } = config;
   const loadEnv = (...prefixes: string[]): Record<string, string> =>
-    envDir === false ? {} : vite.loadEnv(mode, path.resolve(root, envDir), prefixes);
+    envDir === false ? {} : vite.loadEnv(env.mode, path.resolve(root, envDir), prefixes);
   if (options.rest ?? options.like === 'upstash') Object.assign(process.env, loadEnv('UPSTASH_REDIS_', 'KV_REST_API_'));
   const isInherited = process.env.REDIS_URL && process.env.REDIS_URL !== assignedUrl;
   if (!isInherited) {
@@ -25,7 +25,9 @@ async function configure(options: DevOptions, config: UserConfig, { mode }: Conf
     if (fromFile) process.env.REDIS_URL = fromFile;
   }
   try {
-    const url = await dev.redisUrl({ ...options, dir });
+    // `vite preview` sets NODE_ENV to production itself, although it only serves to try a build locally.
+    const allowInProduction = options.allowInProduction ?? env.isPreview === true;
+    const url = await dev.redisUrl({ ...options, dir, allowInProduction });
     assignedUrl = isInherited ? undefined : url;
   } finally {
     // If a restart fails, Vite keeps its previous server running.

@@ -226,7 +226,28 @@ describe.skipIf(isWindows).concurrent('a development server', () => {
     expect([await app.ended, app.err.includes('no REST endpoint')]).toEqual([0, warns]);
   });
 
-  test('serves a bundled application, warns once in production, and checks the options of each call', async () => {
+  test('starts no server in production unless the call allows it', async () => {
+    const script = `const dev = require(process.argv[1]);
+      (async () => {
+        for (const [name, allowInProduction] of [['redisUrl'], ['restCredentials', false], ['redisUrl', 'false']])
+          await dev[name]({ dir: 'refused', allowInProduction }).then(console.log, (error) => console.log(error.message));
+        console.log(await dev.redisUrl({ dir: 'allowed', allowInProduction: true }));
+        await dev.redisUrl({ dir: 'allowed' }).then(console.log, (error) => console.log(error.message));
+      })()`;
+    const variables = { NODE_ENV: 'production', UPSTASH_REDIS_REST_URL: '', KV_REST_API_URL: '' };
+    const app = startNode(['-e', script, join(ROOT, 'lib', 'dev.cjs')], variables);
+    await app.ended;
+    expect(app.out.trimEnd().split('\n')).toEqual([
+      expect.stringMatching(/^NODE_ENV is production, but REDIS_URL is not set\..*allowInProduction/),
+      expect.stringMatching(/^NODE_ENV is production, but UPSTASH_REDIS_REST_URL is not set\./),
+      expect.stringMatching(/^NODE_ENV is production/),
+      expect.stringMatching(/^redis:/),
+      expect.stringMatching(/^NODE_ENV is production/),
+    ]);
+    expect([app.err, existsSync(join(parent, 'refused'))]).toEqual(['', false]);
+  });
+
+  test('serves a bundled application, and checks the options of each call', async () => {
     const project = join(parent, 'bundled');
     const outfile = join(project, 'out', 'app.mjs');
     const contents = `import { restCredentials } from './lib/dev.cjs';
@@ -234,16 +255,14 @@ describe.skipIf(isWindows).concurrent('a development server', () => {
         await restCredentials({ dir: 'bundled/data', compat }).then(({ url }) => url, String).then(console.log);`;
     await build({ stdin: { contents, resolveDir: ROOT }, outfile, bundle: true, platform: 'node', format: 'esm' });
     const run = async () => {
-      const app = startNode([outfile], { NODE_ENV: 'production', UPSTASH_REDIS_REST_URL: '', KV_REST_API_URL: '' });
+      const app = startNode([outfile], { UPSTASH_REDIS_REST_URL: '', KV_REST_API_URL: '' });
       await app.ended;
       return app;
     };
     expect((await run()).out).toContain('UPSTASH_REDIS_REST_URL is not set, and the package sextet');
     mkdirSync(join(project, 'node_modules'));
     symlinkSync(ROOT, join(project, 'node_modules', 'sextet'));
-    const { out, err } = await run();
-    expect(out).toMatch(/^http:.*\n.*other options: compat/);
-    expect(err.match(/NODE_ENV is production/g)).toHaveLength(1);
+    expect((await run()).out).toMatch(/^http:.*\n.*other options: compat/);
   });
 
   test('serves the command of sextet exec --dir, and has stopped when that exits', async () => {
@@ -273,6 +292,19 @@ describe.skipIf(isWindows).concurrent('a development server', () => {
     await expect(client.use({ dir, modulse: [] })).rejects.toThrow("Did you mean 'modules'?");
     await expect(client.use({ dir, config: { Port: 1 } })).rejects.toThrow("Use the option 'port'");
     await expect(client.use({ dir, config: { maxmemory: 'much' } })).rejects.toThrow('must be a memory value');
+  });
+
+  test('starts no server for Vite in production, except in a preview', async () => {
+    const script = `const [vite, { sextet }] = await Promise.all(process.argv.slice(1).map((url) => import(url)));
+      for (const [isPreview, allowInProduction] of [[false], [true, false], [true]]) {
+        const config = { configFile: false, plugins: [sextet({ dir: 'preview', allowInProduction })] };
+        const resolved = vite.resolveConfig(config, 'serve', 'production', 'production', isPreview);
+        console.log(await resolved.then(() => process.env.REDIS_URL, (error) => error.message));
+      }`;
+    const urls = ['node_modules/vite/dist/node/index.js', 'lib/vite.cjs'].map((path) => join(ROOT, path));
+    const app = startNode(['--input-type=module', '-e', script, ...urls], { NODE_ENV: 'production' });
+    await app.ended;
+    expect(app.out).toMatch(/^(NODE_ENV is production.*\n){2}redis:.*\n$/);
   });
 
   test('serves an application in Vite', async () => {
