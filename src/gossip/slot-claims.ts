@@ -18,6 +18,8 @@
  *     successor. Either keeps the slot covered when the source fails over.
  *   - A claim loses if we have just imported the slot from the claimant, and a restarted primary holds some UPDATE
  *     messages back (recent-imports.ts).
+ *   - A replica's import is its primary's, so the primary's claim ends it. The claim can overtake the replicated
+ *     SETSLOT NODE, and a replica that was promoted without either would leave the slot to the failed primary.
  *   - A replica remembers the slots that its primary has lost (lost-slots.ts).
  *   - `valkey-9` recognizes a failover by shard ID (failover/shard-failover.ts), and closes an open slot that has
  *     reached its target (`closeIfMoved`).
@@ -126,7 +128,7 @@ function redistribute(state: ClusterState, claimant: Node, { epoch, bitmap }: Cl
       state.abandoned.add(slot);
       continue;
     }
-    const importing = state.moves.importingFrom(slot) !== null;
+    const importing = claimant !== shardPrimary && state.moves.importingFrom(slot) !== null;
     const abandoned = state.abandoned.has(slot);
     const justImported = owner === state.me && isJustImported(state, slot, claimant, now);
     const verdict = judge(claimant.id, epoch, { owner, abandoned, importing, justImported });

@@ -397,3 +397,16 @@ describe('a promoted replica', () => {
     expect([takeOver(view).find('SlotsLost')?.slots, view.state.moves.importingFrom(3)]).toEqual([deleted, source]);
   });
 });
+
+test.each([
+  ['its primary', 'b', 'b', null],
+  ['a third node', 'a', 'c', 'c'],
+])('a replica that has missed the end of an import hears the claim of %s', (_, claimant, owner, source) => {
+  const view = runningView('b1', 'valkey-9');
+  const command = { name: 'SETSLOT', slot: 3, move: { to: 'importing', nodeId: ID.c }, how: 'from-primary' };
+  view.handle({ kind: 'AdminCommand', command });
+  receive(view, 'PING', claimant, { slots: [claimant === 'a' ? 1 : 2, 3], configEpoch: 4 });
+  expect([view.state.ownerOf(3).id, view.state.moves.importingFrom(3)]).toEqual([ID[owner], source && ID[source]]);
+  view.handle({ kind: 'AdminCommand', command: { name: 'FAILOVER', how: 'takeover' } });
+  expect(view.state.slots.isMine(3)).toBe(claimant === 'b');
+});
