@@ -181,6 +181,7 @@ function processKnownSender(
   adoptConfigEpoch(state, sender, configEpoch, ctx);
   sender.isReportedPromoted = false;
   sender.noFailover = (flags & FLAG.noFailover) !== 0;
+  learnPlainPort(sender, packet.sender, ctx);
   if (packet.type === 'PING' && link.inbound) updateAddress(state, sender, statedAddress(packet, link), ctx);
   if (state.durable === null) processClaim(state, packet, sender, ctx);
   else if (state.slotCount(sender) === 0) onRoleChange(state, sender, primaryId, ctx); // only a record moves slots
@@ -219,6 +220,16 @@ function processClaim(state: ClusterState, packet: Heartbeat, sender: Node, ctx:
     if (sender.role === 'primary' && state.profile.replicatedSetSlot) takeReleasedImports(state, sender, ctx);
     if (sender.role === 'primary' || correctsReplicaClaims) correctOldClaim(state, sender, configEpoch, slots, ctx);
   } else confirmClaim(state, sender, slots, ctx);
+}
+
+/**
+ * CLUSTER MEET names only one client port. Redis learns the other from the node's next PING, up to half a node timeout
+ * later, and redirects plaintext clients to the TLS port until then.
+ */
+function learnPlainPort(node: Node, { port, plainPort }: Sender, ctx: StepContext): void {
+  if (node.address.port !== port || node.address.plainPort === plainPort) return;
+  node.address = { ...node.address, plainPort };
+  ctx.save('a node changed its address');
 }
 
 /**

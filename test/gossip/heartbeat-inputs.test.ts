@@ -410,3 +410,10 @@ test.each([
   view.handle({ kind: 'AdminCommand', command: { name: 'FAILOVER', how: 'takeover' } });
   expect(view.state.slots.isMine(3)).toBe(claimant === 'b');
 });
+
+test.each(['PING', 'PONG', 'MEET'])("a %s tells a node's plain port, and keeps the link", (type) => {
+  const view = runningView('a');
+  const { link } = view.b;
+  receive(view, type, 'b', { plainPort: 6002 });
+  expect([view.b.address.plainPort, view.b.link]).toEqual([6002, link]);
+});
