@@ -1,7 +1,7 @@
 /** Options and limits that several subcommands share. */
 import { DURABILITY_MODES } from '../client/durability.js';
 import { expandModules, MODULE_NAMES, parseModules, type LoadableModuleName } from '../base/modules.js';
-import { parseSetting, type Setting } from '../tools/up/redis-conf.js';
+import { parseSetting, type Setting } from '../deploy/redis-conf.js';
 import { UserError } from '../tools/user-error.js';
 import { PROFILE_NAMES } from '../base/profiles.js';
 import { choiceOption, flagOption, stringOption, UsageError, withDefault } from './subcommand.js';

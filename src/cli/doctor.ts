@@ -9,7 +9,7 @@ import { inspectAll } from '../tools/doctor/inspect.js';
 import { ClusterDirectory, type ClusterDescription } from '../tools/up/cluster-directory.js';
 import { membersThatLeft } from '../tools/up/recovery/nodes-conf.js';
 import { inspectionEntryOf } from '../tools/net/entry.js';
-import { LOCALHOST } from '../tools/up/ports.js';
+import { LOCALHOST } from '../deploy/ports.js';
 import { type DiscoveredNode, isRunning, discoverNodes } from '../tools/running/discovery.js';
 import { counted, UserError } from '../tools/user-error.js';
 import { pause } from '../tools/wait.js';

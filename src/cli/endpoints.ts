@@ -12,7 +12,7 @@ import { isIP } from 'node:net';
 import type { Address } from '../client/address.js';
 import type { Credentials } from '../tools/net/connection.js';
 import type { Location } from '../tools/net/deployment.js';
-import { DEFAULT_STANDALONE_PORT, LOCALHOST } from '../tools/up/ports.js';
+import { DEFAULT_STANDALONE_PORT, LOCALHOST } from '../deploy/ports.js';
 import { type TlsClientOptions, tlsOf } from '../tools/tls/secure.js';
 import { DIR_OPTION, PORT_RANGE } from './common-options.js';
 import { mayHoldPassword } from './redact.js';

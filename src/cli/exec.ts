@@ -5,7 +5,7 @@
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { withSettings } from '../tools/up/redis-conf.js';
+import { withSettings } from '../deploy/redis-conf.js';
 import { warnIfUnprotected } from './cluster/exposure-options.js';
 import { childEnvironment, runChild } from './exec/child.js';
 import { reportClusterCheck, validateClusterCheck } from './exec/cluster-check.js';

@@ -7,7 +7,7 @@
  * The login ends at the last `@`, so a password may contain `@`, `/`, `?` and `#` as they are.
  */
 import { type Address, parseServerAddress } from '../client/address.js';
-import { LOCALHOST } from '../tools/up/ports.js';
+import { LOCALHOST } from '../deploy/ports.js';
 import { booleanOf, UsageError } from './subcommand.js';
 
 export interface ServerUrl {

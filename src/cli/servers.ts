@@ -21,7 +21,7 @@ import { ClusterDirectory, DEFAULT_DEV_DIR, isCode } from '../tools/up/cluster-d
 import { acceptsConnections, type Endpoint } from '../tools/net/access.js';
 import { entryOf } from '../tools/net/entry.js';
 import { isAlive } from '../tools/up/launch.js';
-import { LOCALHOST } from '../tools/up/ports.js';
+import { LOCALHOST } from '../deploy/ports.js';
 import { discoverNodes, isRunning } from '../tools/running/discovery.js';
 import { orphansOf } from '../tools/running/orphans.js';
 import { PRIMARY_NAME, sentinelsOf } from '../tools/sentinel/local.js';

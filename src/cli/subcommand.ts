@@ -3,12 +3,10 @@
  * `Subcommand` from a new file, list it in subcommands.ts and describe it in docs/CLI.md. `down.ts` is the smallest
  * example.
  */
+import { UsageError } from '../base/user-error.js';
 import type { Terminal } from './terminal.js';
 
-/** Thrown for an invalid command line. The CLI then exits with code 2. */
-export class UsageError extends Error {
-  override readonly name = 'UsageError';
-}
+export { UsageError };
 
 export interface Subcommand<Table extends OptionTable = OptionTable> {
   readonly name: string;

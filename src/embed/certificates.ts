@@ -9,7 +9,7 @@ import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { realWallMs } from '../server/real-timers.js';
 import { certify, makeAuthority } from '../tools/tls/certificates.js';
-import { HOST_NAME } from '../tools/tls/host-name.js';
+import { HOST_NAME } from '../deploy/host-name.js';
 import { readInputFile } from './input-files.js';
 import { HOST } from './ports.js';
 import type { TlsFiles } from './public.js';

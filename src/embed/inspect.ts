@@ -1,6 +1,6 @@
 /** The short form in which `console.log` shows the objects of the API. It never includes a password or a token. */
 import { type InspectOptions, inspect } from 'node:util';
-import type { RestEndpoint } from '../tools/up/rest-endpoint.js';
+import type { RestEndpoint } from '../deploy/rest-endpoint.js';
 
 export const INSPECT: typeof inspect.custom = inspect.custom;
 

@@ -9,7 +9,7 @@ import { expectedLike, findLike, LIKE_NAMES } from '../node/config/like.js';
 import { MODULE_NAMES, moduleFile, parseModules } from '../base/modules.js';
 import { PROFILE_NAMES } from '../base/profiles.js';
 import { quote } from '../base/quoting.js';
-import { HOST_NAME, NAMED_NODES } from '../tools/tls/host-name.js';
+import { HOST_NAME, NAMED_NODES } from '../deploy/host-name.js';
 import { DATA } from './data.js';
 import { directiveText } from './input-files.js';
 import { resolveLike, serviceOf } from './like.js';
@@ -239,7 +239,7 @@ export function nodeOptionsOf(options: ClusterOptions): CommonOptions {
   return { ...common, config: { ...storage, ...quorum, ...common.config } };
 }
 
-/** Returns the host that clients use. See tools/tls/host-name.ts for when it is a name. */
+/** Returns the host that clients use. See deploy/host-name.ts for when it is a name. */
 export function hostOf(options: CommonOptions): string {
   const isNamed = options.tls === true && serviceOf(options) !== null && !options.config?.['cluster-announce-rules'];
   return isNamed ? HOST_NAME : HOST;

@@ -11,7 +11,7 @@ import { RealHost } from '../server/real-host.js';
 import { proxyBackend } from '../server/rest/proxy-backend.js';
 import { openRestPort } from '../server/rest/rest-port.js';
 import { Tls } from '../server/tls/tls.js';
-import { createRestEndpoint } from '../tools/up/rest-endpoint.js';
+import { createRestEndpoint } from '../deploy/rest-endpoint.js';
 import { SextetError } from './error.js';
 import { EmbeddedHost } from './in-process/host.js';
 import { VirtualClock } from './in-process/virtual-clock.js';

@@ -9,7 +9,7 @@ import type { Timer } from '../base/host.js';
 import { KEY_TYPE_NAMES } from '../keyspace/types/modules/module-type.js';
 import type { Reply as RawReply } from '../resp/reply-reader.js';
 import { realTimeout } from '../server/real-timers.js';
-import { createRestEndpoint, type RestEndpoint, restLines } from '../tools/up/rest-endpoint.js';
+import { createRestEndpoint, type RestEndpoint, restLines } from '../deploy/rest-endpoint.js';
 import { pause } from '../tools/wait.js';
 import { apiCall, keepAlive } from './calls.js';
 import { acquireCertificates, type Certificates } from './certificates.js';

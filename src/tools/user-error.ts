@@ -1,15 +1,10 @@
-/**
- * Errors that the user can fix, such as a port in use, an unwritable directory or a node that does not start. The CLI
- * prints only the message of a `UserError`, so it should say what to do. Any other error is a bug and is printed with
- * its stack.
- */
+/** Turns the failures of file operations into a `UserError`, and formats lists for its message. */
 import { readFileSync } from 'node:fs';
 import { fileText } from '../base/file-text.js';
 import { asFileError } from '../server/file-error.js';
+import { counted, UserError } from '../base/user-error.js';
 
-export class UserError extends Error {
-  override readonly name = 'UserError';
-}
+export { counted, UserError };
 
 /** Runs a file operation and converts a failure to a `UserError`, worded as in redis-check-aof. */
 export function withFile<T>(path: string, action: () => T): T {
@@ -33,11 +28,6 @@ export function orNull<T>(action: () => T): T | null {
     if (error instanceof UserError) return null;
     throw error;
   }
-}
-
-/** Formats a count with its noun: "1 node", "2 nodes". */
-export function counted(count: number, one: string, many: string): string {
-  return `${count} ${count === 1 ? one : many}`;
 }
 
 const FEW = 8;

@@ -21,7 +21,7 @@ import {
   whenReady,
 } from '../../src/tools/up/launch.js';
 import { type ManagedNode, verdictOf } from '../../src/tools/up/manager.js';
-import { LOCALHOST } from '../../src/tools/up/ports.js';
+import { LOCALHOST } from '../../src/deploy/ports.js';
 import type { Topology } from '../../src/tools/topology.js';
 import { until } from '../../src/tools/wait.js';
 import { Random } from '../../src/sim/random.js';

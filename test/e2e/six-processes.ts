@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { startCluster, type RunningCluster } from '../../src/tools/up/cluster.js';
 import { ClusterDirectory } from '../../src/tools/up/cluster-directory.js';
 import { serverCommand } from '../../src/tools/up/launch.js';
-import type { Setting } from '../../src/tools/up/redis-conf.js';
+import type { Setting } from '../../src/deploy/redis-conf.js';
 
 export const ROOT = join(import.meta.dirname, '..', '..');
 const QUIET = { step: () => {}, note: () => {} };

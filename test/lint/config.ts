@@ -43,9 +43,10 @@ export const LAYERS: ReadonlyMap<string, Layer> = new Map([
   ['sim',         layer(true,  false, `${ALL_BELOW_NODE} node proxy`)],
   ['lab',         layer(false, false, 'sim')], // only sim/playback, sim/lessons and sim/exercises
   ['server',      layer(false, false, `${ALL_BELOW_NODE} node proxy rest`)],
-  ['tools',       layer(false, false, `${ALL_BELOW_NODE} copy node sim server`)],
-  ['embed',       layer(false, false, `${ALL_BELOW_NODE} node proxy server tools`)],
-  ['cli',         layer(false, false, 'base client copy proxy tools sim server embed')],
+  ['deploy',      layer(false, false, 'base slots client node server')],
+  ['tools',       layer(false, false, `${ALL_BELOW_NODE} copy node sim server deploy`)],
+  ['embed',       layer(false, false, `${ALL_BELOW_NODE} node proxy server deploy tools`)],
+  ['cli',         layer(false, false, 'base client copy proxy deploy tools sim server embed')],
 ]);
 
 /** Directories that may import only part of what their layer allows. */

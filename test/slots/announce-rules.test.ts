@@ -3,8 +3,8 @@ import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { isInNetwork, parseIp, parseNetwork } from '../../src/base/ip-address.js';
 import { applyAnnounceRules, parseAnnounceRules } from '../../src/slots/announce-rules.js';
-import { exposureSettings, isUnprotected } from '../../src/tools/up/exposure.js';
-import { newConfig } from '../../src/tools/up/redis-conf.js';
+import { exposureSettings, isUnprotected } from '../../src/deploy/exposure.js';
+import { newConfig } from '../../src/deploy/redis-conf.js';
 
 /** Returns the address that a client at `remote` is given for a node, after connecting to 172.28.0.2. */
 function announced(text: string, remote: string, node = '127.0.0.1'): string {

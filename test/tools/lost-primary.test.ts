@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { ClusterDirectory } from '../../src/tools/up/cluster-directory.js';
-import { valueIn } from '../../src/tools/up/redis-conf.js';
+import { valueIn } from '../../src/deploy/redis-conf.js';
 
 const descriptionAt = (port: number) => ({
   standalone: true,

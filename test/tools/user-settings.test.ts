@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { ClusterDirectory } from '../../src/tools/up/cluster-directory.js';
-import { inQuotes, NO_MODULES, parseSetting, type Setting, valuesIn } from '../../src/tools/up/redis-conf.js';
+import { inQuotes, NO_MODULES, parseSetting, type Setting, valuesIn } from '../../src/deploy/redis-conf.js';
 import { hasCurrentConf, readUserConf, resolvedSettings, userSettingsOf } from '../../src/tools/up/user-settings.js';
 
 const NODE = { name: 'node-1', port: 7000 };

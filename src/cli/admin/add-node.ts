@@ -11,7 +11,7 @@ import type { Endpoint } from '../../tools/net/access.js';
 import { SLOT_COUNT } from '../../tools/plan.js';
 import type { Member } from '../../tools/up/cluster-directory.js';
 import { serverCommand } from '../../tools/up/launch.js';
-import { LOCALHOST } from '../../tools/up/ports.js';
+import { LOCALHOST } from '../../deploy/ports.js';
 import { firstFew, UserError } from '../../tools/user-error.js';
 import { currentShell, formatCommand } from '../cluster/shell-command.js';
 import { NO_COLOR_OPTION } from '../common-options.js';

@@ -8,7 +8,7 @@ import { send } from '../../tools/admin/operations.js';
 import { openServer } from '../../tools/admin/survey.js';
 import { ClusterDirectory, type Member } from '../../tools/up/cluster-directory.js';
 import type { Endpoint } from '../../tools/net/access.js';
-import { valueIn } from '../../tools/up/redis-conf.js';
+import { valueIn } from '../../deploy/redis-conf.js';
 import { UserError } from '../../tools/user-error.js';
 import { pause } from '../../tools/wait.js';
 import { catchStopSignals } from '../cluster/stop-request.js';

@@ -2,7 +2,7 @@
 import { formatAddress } from '../../client/address.js';
 import type { Target } from '../../tools/admin/survey.js';
 import { entryOf } from '../../tools/net/entry.js';
-import { LOCALHOST } from '../../tools/up/ports.js';
+import { LOCALHOST } from '../../deploy/ports.js';
 import { UserError } from '../../tools/user-error.js';
 import { currentShell, formatCommand } from '../cluster/shell-command.js';
 import {

@@ -4,7 +4,7 @@ import { ConnectError, ConnectionLostError } from '../../tools/client/reply-stre
 import { describeAccess } from '../../tools/doctor/access.js';
 import { classifyError, whyNotConnected } from '../../tools/net/access.js';
 import type { Tls } from '../../tools/tls/secure.js';
-import { DEFAULT_STANDALONE_PORT, LOCALHOST } from '../../tools/up/ports.js';
+import { DEFAULT_STANDALONE_PORT, LOCALHOST } from '../../deploy/ports.js';
 import { UserError } from '../../tools/user-error.js';
 import { credentialsOf, isAddress, namedServer, parseServer } from '../endpoints.js';
 import { endpointOf, resolveServer } from '../servers.js';

@@ -4,7 +4,7 @@
  * saves no time.
  */
 import { saveCodeCache } from '../../server/bundle/api.js';
-import { DEFAULT_STANDALONE_PORT, LOCALHOST } from '../../tools/up/ports.js';
+import { DEFAULT_STANDALONE_PORT, LOCALHOST } from '../../deploy/ports.js';
 import { credentialsOf } from '../endpoints.js';
 import { runProgram } from '../run-program.js';
 import { requireAddress } from '../server-url.js';

@@ -5,7 +5,7 @@
 import { formatAddress } from '../../client/address.js';
 import type { SurveyedNode } from '../../tools/admin/survey.js';
 import { formatRanges } from '../../tools/plan.js';
-import { LOCALHOST } from '../../tools/up/ports.js';
+import { LOCALHOST } from '../../deploy/ports.js';
 import { formatBytes } from '../byte-size.js';
 import type { Cell, Terminal } from '../terminal.js';
 

@@ -6,7 +6,7 @@
 import type { Address } from '../../client/address.js';
 import type { RunningCluster } from '../../tools/up/cluster.js';
 import { sentinelsOf } from '../../tools/sentinel/local.js';
-import { HOST_NAME } from '../../tools/tls/host-name.js';
+import { HOST_NAME } from '../../deploy/host-name.js';
 import { sentinelExamples } from '../sentinel/examples.js';
 import { displayPath } from './shell-command.js';
 import { shellQuote } from '../../tools/shell-quote.js';

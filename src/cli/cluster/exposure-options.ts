@@ -1,6 +1,6 @@
 /** The options that make the nodes reachable from other machines and containers. */
 import { isIP } from 'node:net';
-import { isUnprotected } from '../../tools/up/exposure.js';
+import { isUnprotected } from '../../deploy/exposure.js';
 import { stringOption, UsageError } from '../subcommand.js';
 import type { Terminal } from '../terminal.js';
 

@@ -1,7 +1,7 @@
 /** Tells the user of `sextet status` what to enter in a GUI. It says where the password is, and never prints it. */
 import { join } from 'node:path';
 import type { ClusterDirectory } from '../../tools/up/cluster-directory.js';
-import { LOCALHOST } from '../../tools/up/ports.js';
+import { LOCALHOST } from '../../deploy/ports.js';
 import type { Status } from './status-report.js';
 
 interface Access {

@@ -5,8 +5,8 @@
 import { moduleOfPath } from '../../base/modules.js';
 import type { Like } from '../../embed/like.js';
 import type { ClusterDescription, ClusterDirectory } from '../../tools/up/cluster-directory.js';
-import { exposureSettings } from '../../tools/up/exposure.js';
-import { isSecure, type Setting, valueIn, valuesIn, withSettings } from '../../tools/up/redis-conf.js';
+import { exposureSettings } from '../../deploy/exposure.js';
+import { isSecure, type Setting, valueIn, valuesIn, withSettings } from '../../deploy/redis-conf.js';
 import { hasCurrentConf, resolvedSettings } from '../../tools/up/user-settings.js';
 import { sentinelsOf, serversOf } from '../../tools/sentinel/local.js';
 import { COMPAT_OPTION } from '../common-options.js';

@@ -1,7 +1,7 @@
 /** The result of `sextet status`, and its text and JSON forms. */
 import { stateOf, type Survey } from '../../tools/admin/survey.js';
 import { SLOT_COUNT } from '../../tools/plan.js';
-import { LOCALHOST } from '../../tools/up/ports.js';
+import { LOCALHOST } from '../../deploy/ports.js';
 import { firstFew } from '../../tools/user-error.js';
 import type { LocalProxy } from '../proxy/local.js';
 import { type SentinelRow, sentinelTable } from '../sentinel/status.js';

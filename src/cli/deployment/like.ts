@@ -4,7 +4,7 @@ import type { LoadableModuleName } from '../../base/modules.js';
 import type { ProfileName } from '../../base/profiles.js';
 import type { Service } from '../../base/services/rule.js';
 import type { ClusterDirectory } from '../../tools/up/cluster-directory.js';
-import { type Setting, valueIn } from '../../tools/up/redis-conf.js';
+import { type Setting, valueIn } from '../../deploy/redis-conf.js';
 import { configOf, given } from '../exec/deployments.js';
 import { type OptionSpec, UsageError } from '../subcommand.js';
 import type { Terminal } from '../terminal.js';

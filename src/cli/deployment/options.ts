@@ -4,7 +4,7 @@ import type { Shape } from '../../tools/plan.js';
 import { PRIMARIES_FOR_FAILOVER, primaryCountOf } from '../../tools/plan.js';
 import { DEFAULT_REPLICAS, SENTINEL_COUNT } from '../../tools/sentinel/local.js';
 import { DEFAULT_SHAPE } from '../../tools/up/cluster.js';
-import { DEFAULT_PORT, DEFAULT_STANDALONE_PORT, portsFrom } from '../../tools/up/ports.js';
+import { DEFAULT_PORT, DEFAULT_STANDALONE_PORT, portsFrom } from '../../deploy/ports.js';
 import { counted } from '../../tools/user-error.js';
 import { EXPOSURE_OPTIONS } from '../cluster/exposure-options.js';
 import { REST_OPTIONS } from '../cluster/local-rest.js';

@@ -12,7 +12,7 @@ import { PRIMARIES_FOR_FAILOVER } from '../../tools/plan.js';
 import { isDirectory } from '../../tools/durable-files.js';
 import { canonical } from '../../tools/running/directory-claim.js';
 import { ClusterDirectory } from '../../tools/up/cluster-directory.js';
-import { portsFrom, withBusPorts } from '../../tools/up/ports.js';
+import { portsFrom, withBusPorts } from '../../deploy/ports.js';
 import { UserError } from '../../tools/user-error.js';
 import { DEFAULT_DIR } from '../common-options.js';
 import {

@@ -5,7 +5,7 @@ import type { Deployment } from '../../embed/environment.js';
 import { withWarmUp } from '../../embed/options.js';
 import { HOST } from '../../embed/ports.js';
 import type * as api from '../../embed/public.js';
-import { inQuotes, type Setting } from '../../tools/up/redis-conf.js';
+import { inQuotes, type Setting } from '../../deploy/redis-conf.js';
 import { withOrigin } from '../../tools/up/user-settings.js';
 import { UserError } from '../../tools/user-error.js';
 import { until } from '../../tools/wait.js';

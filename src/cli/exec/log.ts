@@ -7,7 +7,7 @@ import { byteString } from '../../base/text.js';
 import { directiveText } from '../../embed/input-files.js';
 import type { LogEntry } from '../../embed/public.js';
 import { Log } from '../../server/logger.js';
-import type { Setting } from '../../tools/up/redis-conf.js';
+import type { Setting } from '../../deploy/redis-conf.js';
 import { withFile } from '../../tools/user-error.js';
 import type { Terminal } from '../terminal.js';
 

@@ -1,8 +1,8 @@
 /** Turns the options of `sextet exec`, or the tables of sextet.toml, into one plan for each deployment. */
 import type { Shape } from '../../tools/plan.js';
 import { PRIMARIES_FOR_FAILOVER } from '../../tools/plan.js';
-import { exposureSettings } from '../../tools/up/exposure.js';
-import { passwordIn, type Setting, valueIn, withSettings } from '../../tools/up/redis-conf.js';
+import { exposureSettings } from '../../deploy/exposure.js';
+import { passwordIn, type Setting, valueIn, withSettings } from '../../deploy/redis-conf.js';
 import { type Origins, readUserConf, resolvedSettings, withOptionOrigins } from '../../tools/up/user-settings.js';
 import type { TlsFiles } from '../../embed/public.js';
 import { applyLike } from '../deployment/like.js';

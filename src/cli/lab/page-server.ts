@@ -13,7 +13,7 @@ import { createServer, type IncomingMessage, type OutgoingHttpHeaders, type Serv
 import type { AddressInfo } from 'node:net';
 import { extname, join, relative, sep } from 'node:path';
 import { findSharedPort } from '../../server/net/port-probe.js';
-import { LOCALHOST } from '../../tools/up/ports.js';
+import { LOCALHOST } from '../../deploy/ports.js';
 
 const INDEX_FILE = 'index.html';
 

@@ -3,7 +3,7 @@ import { formatAddress } from '../../client/address.js';
 import { count, field, parseInfo } from '../../client/info.js';
 import { openServer, type Target } from '../../tools/admin/survey.js';
 import type { Endpoint } from '../../tools/net/access.js';
-import { LOCALHOST } from '../../tools/up/ports.js';
+import { LOCALHOST } from '../../deploy/ports.js';
 import { diagnoseSentinels } from '../../tools/sentinel/diagnose.js';
 import { hasFlag, inspectSentinels, isSentinel, listedAddressOf } from '../../tools/sentinel/inspect.js';
 import { reachableAddressOf, type SentinelReport } from '../../tools/sentinel/inspect.js';

@@ -3,7 +3,7 @@
  * asks, and starts a server again that has exited.
  */
 import { join } from 'node:path';
-import { createRestEndpoint, type RestEndpoint } from '../../tools/up/rest-endpoint.js';
+import { createRestEndpoint, type RestEndpoint } from '../../deploy/rest-endpoint.js';
 import { withCallerStack } from '../error.js';
 import { reportInexactLike } from '../like.js';
 import { HOST } from '../ports.js';

@@ -2,7 +2,7 @@
 import type { Socket } from 'node:net';
 import { Connection } from '../../tools/net/connection.js';
 import { connectToHolder } from '../../tools/running/named-lock.js';
-import { hasService } from '../../tools/up/redis-conf.js';
+import { hasService } from '../../deploy/redis-conf.js';
 import { until, within } from '../../tools/wait.js';
 import { SextetError } from '../error.js';
 import { HOST } from '../ports.js';

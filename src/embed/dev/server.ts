@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { writeFilesSync } from '../../tools/durable-files.js';
 import { takeLock } from '../../server/lock/file-lock.js';
 import { freePortsAmong, isPortFree } from '../../server/net/port-probe.js';
-import { createRestEndpoint } from '../../tools/up/rest-endpoint.js';
+import { createRestEndpoint } from '../../deploy/rest-endpoint.js';
 import { claimDirectory } from '../../tools/running/directory-claim.js';
 import { acquireLock } from '../../tools/running/named-lock.js';
 import { until } from '../../tools/wait.js';

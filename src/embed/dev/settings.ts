@@ -1,6 +1,6 @@
 /** Turns the options of development mode into a server's settings, and compares those with a running server's. */
 import { type LoadableModuleName, moduleOfPath } from '../../base/modules.js';
-import { type RestChoices, restLines } from '../../tools/up/rest-endpoint.js';
+import { type RestChoices, restLines } from '../../deploy/rest-endpoint.js';
 import { affectsReplies, COMMON_RULES, checkStartOptions, configLines, PORT, REST, restOptionsOf } from '../options.js';
 import { HOST } from '../ports.js';
 import type { DevOptions } from '../public-dev.js';

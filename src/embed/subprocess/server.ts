@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { basename, dirname, join } from 'node:path';
 import { ClusterDirectory } from '../../tools/up/cluster-directory.js';
 import { type ServerCommand, startNode } from '../../tools/up/launch.js';
-import { hasService, passwordIn } from '../../tools/up/redis-conf.js';
+import { hasService, passwordIn } from '../../deploy/redis-conf.js';
 import { tlsOf } from '../../tools/tls/secure.js';
 import type { ServerOptions } from '../public.js';
 import { keepAlive, TestServer } from '../server.js';

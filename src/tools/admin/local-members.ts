@@ -3,8 +3,8 @@ import type { ClusterDescription, ClusterDirectory, Member } from '../up/cluster
 import { type ServerCommand, shutDown, stopNode } from '../up/launch.js';
 import type { Progress } from '../up/manager.js';
 import { onHomePorts, withHomePorts } from '../up/home-ports.js';
-import { choosePorts, LOCALHOST } from '../up/ports.js';
-import { newConfig, type Setting, sharedPartOf, valueIn } from '../up/redis-conf.js';
+import { choosePorts, LOCALHOST } from '../../deploy/ports.js';
+import { newConfig, type Setting, sharedPartOf, valueIn } from '../../deploy/redis-conf.js';
 import { discoverNodes } from '../running/discovery.js';
 import { acquireLock } from '../running/named-lock.js';
 import { PortClaims } from '../running/port-claims.js';

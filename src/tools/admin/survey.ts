@@ -16,7 +16,7 @@ import { type Verdict, verdictOf } from '../up/manager.js';
 import { membersThatLeft } from '../up/recovery/nodes-conf.js';
 import { withoutArguments } from '../net/errors.js';
 import { withClusterField } from '../net/server-info.js';
-import { LOCALHOST } from '../up/ports.js';
+import { LOCALHOST } from '../../deploy/ports.js';
 import { discoverNodes } from '../running/discovery.js';
 import { serversOf } from '../sentinel/local.js';
 import { nameOf, parseView, type View } from '../topology.js';

@@ -8,7 +8,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { MODULE_NAMES, moduleFile } from '../../base/modules.js';
 import { LENT, NODE_VARIABLE } from '../../server/start/launcher-protocol.js';
-import { LOCALHOST } from '../up/ports.js';
+import { LOCALHOST } from '../../deploy/ports.js';
 import { UserError, withFile } from '../user-error.js';
 import type { Location } from '../net/deployment.js';
 

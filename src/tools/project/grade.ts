@@ -4,7 +4,7 @@ import { rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { PortClaims } from '../running/port-claims.js';
-import { choosePorts, startAnywhere } from '../up/ports.js';
+import { choosePorts, startAnywhere } from '../../deploy/ports.js';
 import { withFile } from '../user-error.js';
 import { within } from '../wait.js';
 import { type FailureKind, type GradingOptions, type LostWrite, Session, StageFailure } from './session.js';

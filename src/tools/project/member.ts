@@ -4,7 +4,7 @@ import type { GossipEntry } from '../../gossip/bus/packet-codec.js';
 import { FLAG } from '../../gossip/bus/packet-layout.js';
 import { slotOfText } from '../../slots/key-slot.js';
 import { divideSlots, emptyBitmap, formatRanges, hasSlot, rangesIn, setRange } from '../../slots/slot-set.js';
-import { BUS_OFFSET, LOCALHOST } from '../up/ports.js';
+import { BUS_OFFSET, LOCALHOST } from '../../deploy/ports.js';
 import type { Session } from './session.js';
 
 /** The current epoch at the start of a stage. It is above every config epoch. */

@@ -5,7 +5,7 @@ import { acceptsConnections } from '../../server/net/port-probe.js';
 import { type NodeLine, parseClusterNodes } from '../../client/cluster-nodes.js';
 import { type Reply, ReplyError } from '../../resp/reply-parser.js';
 import { Connection } from '../net/connection.js';
-import { LOCALHOST } from '../up/ports.js';
+import { LOCALHOST } from '../../deploy/ports.js';
 import { UserError, withFile } from '../user-error.js';
 import { Member } from './member.js';
 import { type Finding, type RunningProgram, type Session, StageFailure } from './session.js';

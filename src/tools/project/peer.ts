@@ -16,7 +16,7 @@ import {
 } from '../../gossip/bus/packet-codec.js';
 import { FLAG, type MessageName, STATE } from '../../gossip/bus/packet-layout.js';
 import { PacketSplitter } from '../../gossip/bus/packet-splitter.js';
-import { LOCALHOST } from '../up/ports.js';
+import { LOCALHOST } from '../../deploy/ports.js';
 import { UserError } from '../user-error.js';
 import { FIRST_EPOCH, Member } from './member.js';
 import type { NodeProcess } from './node-process.js';

@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { createServer, type Socket } from 'node:net';
 import { ReplyParser } from '../../resp/reply-parser.js';
 import { encodeCommand } from '../net/batch.js';
-import { LOCALHOST } from '../up/ports.js';
+import { LOCALHOST } from '../../deploy/ports.js';
 import { UserError } from '../user-error.js';
 import type { Member } from './member.js';
 import { type Session, StageFailure } from './session.js';

@@ -13,7 +13,7 @@ import { Connection, type Login } from '../net/connection.js';
 import type { ClusterDirectory, ClusterDescription, Member } from '../up/cluster-directory.js';
 import { describeRefusal, isAlive, killNode, refusalIn, shutDown } from '../up/launch.js';
 import type { Progress } from '../up/manager.js';
-import { LOCALHOST } from '../up/ports.js';
+import { LOCALHOST } from '../../deploy/ports.js';
 import { orNull, UserError } from '../user-error.js';
 import { within } from '../wait.js';
 import { isInUse, requireUnlocked } from './node-locks.js';

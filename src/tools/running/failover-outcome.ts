@@ -8,7 +8,7 @@
 import type { NodeLine } from '../../client/cluster-nodes.js';
 import { Connection, type Login } from '../net/connection.js';
 import type { Member } from '../up/cluster-directory.js';
-import { LOCALHOST } from '../up/ports.js';
+import { LOCALHOST } from '../../deploy/ports.js';
 import { formatRanges } from '../plan.js';
 import { parseView, type View } from '../topology.js';
 import { until } from '../wait.js';

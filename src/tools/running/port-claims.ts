@@ -8,7 +8,7 @@
 import type { Socket } from 'node:net';
 import { isPortFree } from '../../server/net/port-probe.js';
 import { type NamedLock, acquireLock, connectToHolder } from './named-lock.js';
-import { takenOf, withBusPorts } from '../up/ports.js';
+import { takenOf, withBusPorts } from '../../deploy/ports.js';
 import { within } from '../wait.js';
 
 const REPLY_TIMEOUT_MS = 300;

@@ -2,7 +2,7 @@
 import { send, waitUntil } from '../admin/operations.js';
 import { discoverNodes, isRunning } from '../running/discovery.js';
 import type { ClusterDescription, ClusterDirectory, Member } from '../up/cluster-directory.js';
-import { LOCALHOST } from '../up/ports.js';
+import { LOCALHOST } from '../../deploy/ports.js';
 import { UserError } from '../user-error.js';
 import { hasFlag, readViews } from './inspect.js';
 import { PRIMARY_NAME, sentinelsOf, serversOf } from './local.js';

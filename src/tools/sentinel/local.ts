@@ -4,8 +4,8 @@ import { GENERATED_HEADER } from '../../server/start/home.js';
 import type { ClusterDescription, ClusterDirectory, Member } from '../up/cluster-directory.js';
 import type { Connection } from '../net/connection.js';
 import type { Progress } from '../up/manager.js';
-import { LOCALHOST } from '../up/ports.js';
-import { inQuotes, passwordIn, type Setting, withSettings } from '../up/redis-conf.js';
+import { LOCALHOST } from '../../deploy/ports.js';
+import { inQuotes, passwordIn, type Setting, withSettings } from '../../deploy/redis-conf.js';
 import { until } from '../wait.js';
 import { hasFlag, isStrayPrimary, readViews } from './inspect.js';
 

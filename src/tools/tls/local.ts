@@ -11,10 +11,10 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { join } from 'node:path';
 import { isMissing, removeDurably, writeFiles } from '../durable-files.js';
-import { hasService, defaultOf, isSecure, type Setting, valueIn } from '../up/redis-conf.js';
+import { hasService, defaultOf, isSecure, type Setting, valueIn } from '../../deploy/redis-conf.js';
 import { withFile } from '../user-error.js';
 import { certify, makeAuthority } from './certificates.js';
-import { HOST_NAME, NAMED_NODES } from './host-name.js';
+import { HOST_NAME, NAMED_NODES } from '../../deploy/host-name.js';
 
 const DAYS = 3650;
 const MONTH_MS = 30 * 86_400_000;

@@ -40,16 +40,16 @@ import {
   without,
   withPort,
   withSettings,
-} from './redis-conf.js';
+} from '../../deploy/redis-conf.js';
 import { changeTogether, PENDING_CHANGE_FILE, type TextFile } from './pending-change.js';
 import { rebuildDescription } from './rebuilt-description.js';
 import { withIncludes } from './recovery/includes.js';
 import { sentinelConfig, serversOf } from '../sentinel/local.js';
 import { configuredPrimaryOf, replicaofFor } from './standalone.js';
-import { HOST_NAME } from '../tls/host-name.js';
+import { HOST_NAME } from '../../deploy/host-name.js';
 import { isNamed, lacksCertificates, removeCertificates, usesGeneratedCertificates } from '../tls/local.js';
 import { type TlsClientOptions, tlsOf } from '../tls/secure.js';
-import { LOCALHOST } from './ports.js';
+import { LOCALHOST } from '../../deploy/ports.js';
 import { orNull, UserError, withFile } from '../user-error.js';
 import type { ConfRecord } from './user-settings.js';
 

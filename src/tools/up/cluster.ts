@@ -16,13 +16,13 @@ import {
   type ServerCommand,
   whenReady,
 } from './launch.js';
-import { exposedHosts } from './exposure.js';
+import { exposedHosts } from '../../deploy/exposure.js';
 import { formCluster, type ManagedNode, type Progress, type StartOutcome } from './manager.js';
 import { type Layout, type PortOptions, reservePorts } from './port-plan.js';
-import { busPortOf, takenOf } from './ports.js';
+import { busPortOf, takenOf } from '../../deploy/ports.js';
 import { primaryCountOf, type Shape } from '../plan.js';
 import { describePortOwner } from './port-owner.js';
-import { isSecure, type Setting, withSettings } from './redis-conf.js';
+import { isSecure, type Setting, withSettings } from '../../deploy/redis-conf.js';
 import { finishAofSwitch, recoverData } from './recovery/data.js';
 import { relocateNodes, restoreNodesConfs, withJoining } from './recovery/nodes-conf.js';
 import { endPendingStart } from './recovery/pending-start.js';

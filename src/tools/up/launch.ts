@@ -16,7 +16,7 @@ import { DETACHED, LENT, NODE_VARIABLE } from '../../server/start/launcher-proto
 import { Connection, type Login } from '../net/connection.js';
 import { type ClusterDirectory, isCode, type Member } from './cluster-directory.js';
 import { NoReply, socketErrorOf } from '../net/errors.js';
-import { busPortOf, LOCALHOST } from './ports.js';
+import { busPortOf, LOCALHOST } from '../../deploy/ports.js';
 import { processInfo } from '../running/processes.js';
 import { type Reply, ReplyError } from '../../resp/reply-parser.js';
 import { UserError } from '../user-error.js';

@@ -23,7 +23,7 @@ import { acceptsConnections } from '../net/access.js';
 import type { Tls } from '../tls/secure.js';
 import { untilReplicasListed } from './listed-replicas.js';
 import { describeGap, type Gap, gapsOf, membershipOf, replacedNodes } from './membership.js';
-import { BUS_OFFSET, busPortOf, LOCALHOST } from './ports.js';
+import { BUS_OFFSET, busPortOf, LOCALHOST } from '../../deploy/ports.js';
 import { formatRanges, type Shape } from '../plan.js';
 import {
   describeDispute,

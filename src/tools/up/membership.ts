@@ -9,7 +9,7 @@ import type { NodeLine } from '../../client/cluster-nodes.js';
 import { commonSlots } from '../../gossip/durable/record.js';
 import { countSlots, formatRanges, rangesOf, type SlotRange, slotsIn } from '../plan.js';
 import { mergeViews, uncoveredSlots, type View } from '../topology.js';
-import { LOCALHOST } from './ports.js';
+import { LOCALHOST } from '../../deploy/ports.js';
 
 /** Returns for each view whether its node is in the cluster, or may join it. */
 export function membershipOf(views: readonly View[], isJoining: readonly boolean[] = []): boolean[] {

@@ -12,7 +12,7 @@ import { readdirSync, readFileSync, readlinkSync } from 'node:fs';
 import { connect } from 'node:net';
 import { launcherAt } from '../running/port-claims.js';
 import { hasProc, listenerOn } from '../running/processes.js';
-import { LOCALHOST } from './ports.js';
+import { LOCALHOST } from '../../deploy/ports.js';
 import { within } from '../wait.js';
 
 const LISTENING = '0A';

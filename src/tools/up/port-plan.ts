@@ -21,7 +21,7 @@ import {
   startAnywhere,
   type TakePorts,
   withBusPorts,
-} from './ports.js';
+} from '../../deploy/ports.js';
 
 export interface PortOptions {
   /** The first port. 0 picks a free range, and null the directory's own ports. */

@@ -4,8 +4,8 @@ import { join } from 'node:path';
 import { isMissing } from '../durable-files.js';
 import { serversOf } from '../sentinel/local.js';
 import type { ClusterDescription, Member } from './cluster-directory.js';
-import { BUS_OFFSET, DEFAULT_STANDALONE_PORT } from './ports.js';
-import { configText, isSecure, valueIn } from './redis-conf.js';
+import { BUS_OFFSET, DEFAULT_STANDALONE_PORT } from '../../deploy/ports.js';
+import { configText, isSecure, valueIn } from '../../deploy/redis-conf.js';
 
 /** Returns null if no node has run or has a configuration. */
 export function rebuildDescription(path: string): ClusterDescription | null {

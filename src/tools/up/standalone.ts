@@ -3,8 +3,8 @@ import { fieldOf } from '../../client/info.js';
 import { describeSplit, replicationTopologyOf } from '../admin/replication-topology.js';
 import type { ClusterDescription, ClusterDirectory, Member } from './cluster-directory.js';
 import type { ManagedNode, Progress, StartOutcome } from './manager.js';
-import { LOCALHOST } from './ports.js';
-import { type Setting, valueIn } from './redis-conf.js';
+import { LOCALHOST } from '../../deploy/ports.js';
+import { type Setting, valueIn } from '../../deploy/redis-conf.js';
 import { monitoredPrimaryOf, serversOf } from '../sentinel/local.js';
 import { pause } from '../wait.js';
 

@@ -24,7 +24,7 @@ import {
   type Setting,
   settingsIn,
   withReplicaPassword,
-} from './redis-conf.js';
+} from '../../deploy/redis-conf.js';
 
 export interface UserSettings {
   readonly conf?: string | null;

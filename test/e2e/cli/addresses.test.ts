@@ -14,14 +14,14 @@ import { SUBCOMMANDS } from '../../../src/cli/subcommands.js';
 import { Terminal } from '../../../src/cli/terminal.js';
 import { DevClient } from '../../../src/embed/dev/client.js';
 import { ClusterDirectory } from '../../../src/tools/up/cluster-directory.js';
-import { DEFAULT_STANDALONE_PORT } from '../../../src/tools/up/ports.js';
+import { DEFAULT_STANDALONE_PORT } from '../../../src/deploy/ports.js';
 import { FakeStream } from '../../cli/fake-stream.js';
 import { freePort, startServer } from '../../support/launcher.mjs';
 import { closeServers, serve } from '../../tools/mock-server.js';
 import { CLI_PATH, ROOT, RunningProcess } from './cli-runner.js';
 
 vi.mock('../../../src/cli/cluster/stop-request.js', async () => (await import('./mocks.js')).stopRequest());
-vi.mock('../../../src/tools/up/ports.js', async (original) => (await import('./mocks.js')).ports(original));
+vi.mock('../../../src/deploy/ports.js', async (original) => (await import('./mocks.js')).ports(original));
 
 const temp = mkdtempSync(join(tmpdir(), 'sextet-addresses-'));
 const [data, saved] = [join(temp, 'data'), join(temp, 'saved')];

@@ -17,7 +17,7 @@ import { startServer } from '../../support/launcher.mjs';
 import { CLI_PATH, ENVIRONMENT, ROOT, RunningProcess } from './cli-runner.js';
 
 vi.mock('../../../src/cli/cluster/stop-request.js', async () => (await import('./mocks.js')).stopRequest());
-vi.mock('../../../src/tools/up/ports.js', async (original) => (await import('./mocks.js')).ports(original));
+vi.mock('../../../src/deploy/ports.js', async (original) => (await import('./mocks.js')).ports(original));
 
 const [temp, cwd] = [realpathSync(mkdtempSync(join(tmpdir(), 'sextet-directories-'))), process.cwd()];
 let other = null;

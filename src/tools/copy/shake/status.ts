@@ -1,7 +1,7 @@
 /** redis-shake's status: a log line at intervals, and a JSON document over HTTP on the loopback interface. */
 import { once } from 'node:events';
 import { createServer, type Server } from 'node:http';
-import { LOCALHOST } from '../../up/ports.js';
+import { LOCALHOST } from '../../../deploy/ports.js';
 import { UserError } from '../../user-error.js';
 import type { Report } from '../job.js';
 import type { ShakeConfig } from './config.js';

@@ -2,7 +2,7 @@
 import { type Reply, ReplyError } from '../../../resp/reply-parser.js';
 import { emptyBitmap, formatRanges, rangesIn, SLOT_COUNT, setRange } from '../../../slots/slot-set.js';
 import { Connection } from '../../net/connection.js';
-import { LOCALHOST } from '../../up/ports.js';
+import { LOCALHOST } from '../../../deploy/ports.js';
 import type { NodeProcess } from '../node-process.js';
 import type { Finding, Session } from '../session.js';
 import { shorten } from '../trace.js';

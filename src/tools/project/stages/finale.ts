@@ -7,7 +7,7 @@
  * B is killed first, so two of the student's nodes compete. C is killed next, so both votes must come from the student.
  * No sextet node replicates the student's, which therefore needs no snapshot.
  */
-import { LOCALHOST } from '../../up/ports.js';
+import { LOCALHOST } from '../../../deploy/ports.js';
 import { shareSlots } from '../member.js';
 import { NodeProcess } from '../node-process.js';
 import type { Finding, Session } from '../session.js';

@@ -1,7 +1,7 @@
 /** The stages about who is a member: MEET and gossip. */
 import { isNodeId } from '../../../gossip/bus/packet-codec.js';
 import { FLAG } from '../../../gossip/bus/packet-layout.js';
-import { LOCALHOST } from '../../up/ports.js';
+import { LOCALHOST } from '../../../deploy/ports.js';
 import { shareSlots } from '../member.js';
 import { NodeProcess } from '../node-process.js';
 import { awaitLinks, createPeers, type Peer, restart } from '../peer.js';

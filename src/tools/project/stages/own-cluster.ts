@@ -6,7 +6,7 @@
  */
 import type { NodeLine } from '../../../client/cluster-nodes.js';
 import { formatRanges, rangesIn, setRange } from '../../../slots/slot-set.js';
-import { LOCALHOST } from '../../up/ports.js';
+import { LOCALHOST } from '../../../deploy/ports.js';
 import { NodeProcess } from '../node-process.js';
 import { ReplicaClient } from '../replica-client.js';
 import type { Finding, Session } from '../session.js';

@@ -15,7 +15,7 @@ import { until } from '../../wait.js';
 import type { ClusterDescription, ClusterDirectory, Member } from '../cluster-directory.js';
 import { StartupError } from '../launch.js';
 import type { ManagedNode, Progress } from '../manager.js';
-import { valueIn } from '../redis-conf.js';
+import { valueIn } from '../../../deploy/redis-conf.js';
 import { followedBy } from '../standalone.js';
 import { type Copy, decideRecovery, type Facts, type NodeFacts, type Plan } from './decide.js';
 import { describeRecovery, howToLoad, type Outcome } from './describe.js';

@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { matching } from '../../../server/config-env.js';
-import { configText, valueIn } from '../redis-conf.js';
+import { configText, valueIn } from '../../../deploy/redis-conf.js';
 
 /** Returns null if a file is unreadable or includes itself. As in the server, `dir` applies to later relative paths. */
 export function withIncludes(config: string, home: string): string | null {

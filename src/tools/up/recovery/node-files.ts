@@ -14,7 +14,7 @@ import { UNLOADED } from '../../../server/start/launcher-protocol.js';
 import { aofFilesIn, LAST_RUN_FILE } from '../../../server/start/last-run.js';
 import { withFile } from '../../user-error.js';
 import type { ClusterDirectory, Member } from '../cluster-directory.js';
-import { valueIn } from '../redis-conf.js';
+import { valueIn } from '../../../deploy/redis-conf.js';
 import { withIncludes } from './includes.js';
 
 /** The paths are relative to the data directory. */

@@ -10,7 +10,7 @@ import { UserError, withFile } from '../../user-error.js';
 import type { ClusterDescription, ClusterDirectory, Member } from '../cluster-directory.js';
 import type { Progress } from '../manager.js';
 import { membershipOf } from '../membership.js';
-import { BUS_OFFSET, busPortOf, takenOf } from '../ports.js';
+import { BUS_OFFSET, busPortOf, takenOf } from '../../../deploy/ports.js';
 import { describeReplaced } from './describe.js';
 import { NodeFiles } from './node-files.js';
 

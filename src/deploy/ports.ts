@@ -5,7 +5,7 @@
  *
  * Ranges are 100 apart, so that the port numbers stay easy to remember.
  */
-import { UserError } from '../user-error.js';
+import { UserError } from '../base/user-error.js';
 
 export const BUS_OFFSET = 10_000;
 const MAX_PORT = 65_535;

@@ -5,10 +5,10 @@
  * The file has only what a local cluster node needs, so it also serves as an example. It contains no paths: the node
  * changes to the file's directory at startup (`src/server/start/home.ts`).
  */
-import { textOf } from '../../node/config/file/text.js';
-import { splitArguments } from '../../node/config/setting.js';
-import { GENERATED_HEADER } from '../../server/start/home.js';
-import { UserError } from '../user-error.js';
+import { textOf } from '../node/config/file/text.js';
+import { splitArguments } from '../node/config/setting.js';
+import { GENERATED_HEADER } from '../server/start/home.js';
+import { UserError } from '../base/user-error.js';
 
 /** A directive name and the rest of its line, verbatim. */
 export type Setting = readonly [name: string, value: string];

@@ -2,11 +2,11 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { isIPv6 } from 'node:net';
 import { endianness, networkInterfaces } from 'node:os';
-import { isLoopback } from '../../client/address.js';
-import { parseAnnounceRules } from '../../slots/announce-rules.js';
+import { isLoopback } from '../client/address.js';
+import { parseAnnounceRules } from '../slots/announce-rules.js';
 import { LOCALHOST } from './ports.js';
 import { passwordIn, type Setting, valueIn } from './redis-conf.js';
-import { UserError } from '../user-error.js';
+import { UserError } from '../base/user-error.js';
 
 export interface ExposureOptions {
   /** An IP address to listen on besides loopback. Null keeps the addresses in the nodes' files. */

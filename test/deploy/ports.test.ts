@@ -4,7 +4,7 @@ import { createServer } from 'node:net';
 import { expect, test } from 'vitest';
 import { isPortFree } from '../../src/server/net/port-probe.js';
 import { describePortOwner } from '../../src/tools/up/port-owner.js';
-import { choosePorts, rangeStarts, startAnywhere, takenOf } from '../../src/tools/up/ports.js';
+import { choosePorts, rangeStarts, startAnywhere, takenOf } from '../../src/deploy/ports.js';
 import { freePort } from '../support/ports.mjs';
 
 const allBut =

@@ -8,7 +8,7 @@ import {
   valueIn,
   withReplicaPassword,
   withSettings,
-} from '../../src/tools/up/redis-conf.js';
+} from '../../src/deploy/redis-conf.js';
 
 test('newConfig() writes the port, the cluster directives and then the given settings', () => {
   const text = newConfig(7003, [['maxmemory', '64mb']]);
