@@ -7,11 +7,6 @@ import { PROFILE_NAMES } from '../base/profiles.js';
 import { choiceOption, flagOption, stringOption, UsageError, withDefault } from './subcommand.js';
 
 export const DEFAULT_DIR = 'sextet-data';
-/**
- * The maximum number of nodes. The cluster bus is a full mesh, so a larger cluster needs too many connections for one
- * machine.
- */
-export const MAX_NODES = 1000;
 export const PORT_RANGE = { min: 0, max: 65_535 };
 
 export const DIR_OPTION = withDefault(

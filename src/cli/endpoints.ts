@@ -9,10 +9,11 @@
  */
 import { existsSync } from 'node:fs';
 import { isIP } from 'node:net';
+import { DEFAULT_PORTS } from '../deploy/defaults.js';
 import type { Address } from '../client/address.js';
 import type { Credentials } from '../tools/net/connection.js';
 import type { Location } from '../tools/net/deployment.js';
-import { DEFAULT_STANDALONE_PORT, LOCALHOST } from '../deploy/ports.js';
+import { LOCALHOST } from '../deploy/ports.js';
 import { type TlsClientOptions, tlsOf } from '../tools/tls/secure.js';
 import { DIR_OPTION, PORT_RANGE } from './common-options.js';
 import { mayHoldPassword } from './redact.js';
@@ -117,7 +118,7 @@ function parseHostAndPort(arg: string): Address {
   const [, host = '', port] = /^(?:(.*):)?(\d+)$/.exec(arg) ?? [];
   // The end of `::1` is not a port, but servers write `::1:7000` without brackets.
   const hasPort = port !== undefined && (isIP(arg) !== 6 || isIP(host) === 6);
-  return requireAddress(hasPort ? `${host || LOCALHOST}:${port}` : `${arg}:${DEFAULT_STANDALONE_PORT}`);
+  return requireAddress(hasPort ? `${host || LOCALHOST}:${port}` : `${arg}:${DEFAULT_PORTS.standalone}`);
 }
 
 /** Returns the server that a positional address or the options name, or null if they name none. */

@@ -5,6 +5,7 @@
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { wantsProxy } from '../deploy/spec.js';
 import { withSettings } from '../deploy/redis-conf.js';
 import { warnIfUnprotected } from './cluster/exposure-options.js';
 import { childEnvironment, runChild } from './exec/child.js';
@@ -50,10 +51,10 @@ async function runExec(given: ExecOptions, terminal: Terminal, root: string): Pr
   if (given.dir !== null) validateDevelopment(given);
   const plans = plansOf(given, terminal);
   requireOneTarget(given, plans);
-  const { options } = plans[0]!;
+  const options = plans[0]!;
   if (options.dir !== null)
-    return withDevServer(plans[0]!, terminal, root, (variables) => runChild(program, args, variables, terminal));
-  const exposed = plans.map((plan) => plan.options).filter(({ bind }) => bind !== null);
+    return withDevServer(options, terminal, root, (variables) => runChild(program, args, variables, terminal));
+  const exposed = plans.filter(({ bind }) => bind !== null);
   warnIfUnprotected(
     exposed.map(({ settings }) => withSettings('', settings)),
     terminal,
@@ -66,7 +67,7 @@ async function runExec(given: ExecOptions, terminal: Terminal, root: string): Pr
     if (caFile) writeFileSync(caFile, [...authorities].join('\n'));
     const variables = execVariables(deployments, plans, caFile);
     // A service's certificate is publicly trusted, so production code names no CA.
-    if (caFile && plans.some((plan) => plan.options.like?.service))
+    if (caFile && plans.some((plan) => plan.like?.service))
       variables.NODE_EXTRA_CA_CERTS = writeExtraAuthorities(`${caFile}.node`, authorities, terminal);
     if (options.explore)
       return await exploreProgram(deployments[0]!, options, childEnvironment(variables), terminal, root);
@@ -94,9 +95,8 @@ function writeExtraAuthorities(path: string, authorities: Iterable<string>, term
 
 /** The search and the check watch one deployment, so a test that used another would pass unchecked. */
 function requireOneTarget({ explore, checkCluster }: ExecOptions, plans: readonly Plan[]): void {
-  const [{ kind, options }, other] = plans as [Plan, Plan?];
-  const isSimple =
-    kind === 'standalone' || (explore && kind === 'cluster' && !options.proxy && options.proxyPort === null);
+  const [first, other] = plans as [Plan, Plan?];
+  const isSimple = first.kind === 'standalone' || (explore && first.kind === 'cluster' && !wantsProxy(first));
   if (!(explore || checkCluster) || (isSimple && other === undefined)) return;
   const [flag, target] = explore
     ? ['--explore', 'server or cluster without a proxy']

@@ -1,7 +1,7 @@
 /** `sextet node`: stops, kills, starts, pauses or resumes single nodes of `sextet up`. */
+import { serverCommand } from '../deploy/spawn.js';
 import { controlNodes, NODE_ACTIONS, type NodeAction } from '../tools/running/node-control.js';
 import type { Member } from '../tools/up/cluster-directory.js';
-import { serverCommand } from '../tools/up/launch.js';
 import { UserError } from '../tools/user-error.js';
 import { DIR_OPTION, NO_COLOR_OPTION } from './common-options.js';
 import { directoryOf, localTarget } from './servers.js';

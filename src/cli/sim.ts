@@ -3,10 +3,11 @@
  * trace of a single seed, a named scenario (`sim story`) or a lab link.
  */
 import { availableParallelism } from 'node:os';
+import { MAX_NODES } from '../deploy/spec.js';
 import { CHAOS_MS } from '../sim/durable/setting.js';
 import { KNOWN_BUGS, type Scenario, SCENARIOS, traceScenario } from '../sim/scenarios/table.js';
 import { USUAL } from '../sim/setting.js';
-import { COMPAT_OPTION, MAX_NODES } from './common-options.js';
+import { COMPAT_OPTION } from './common-options.js';
 import { runSeedRange } from './seeds/range.js';
 import { reportOn, type SeedSetting } from './seeds/simulations.js';
 import {

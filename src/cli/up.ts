@@ -9,24 +9,25 @@
  * With sextet.toml, it first checks and claims every deployment, and then starts them side by side.
  */
 import { resolve } from 'node:path';
+import { type DeploymentSpec, wantsProxy, wantsRest } from '../deploy/spec.js';
+import { DEFAULT_PORTS } from '../deploy/defaults.js';
+import { type ServerCommand, serverCommand } from '../deploy/spawn.js';
 import { formatAddress } from '../client/address.js';
 import { QUORUM_DIRECTIVES } from '../client/durability.js';
-import { moduleFile } from '../base/modules.js';
 import { startCluster, type RunningCluster, type StartOptions } from '../tools/up/cluster.js';
 import { ClusterDirectory, DEFAULT_DEV_DIR } from '../tools/up/cluster-directory.js';
 import { exposureSettings } from '../deploy/exposure.js';
 import { recordHomePort } from '../tools/up/home-ports.js';
 import { describeTakenPort } from '../tools/up/port-owner.js';
-import { type ServerCommand, serverCommand } from '../tools/up/launch.js';
 import type { Progress } from '../tools/up/manager.js';
 import { PRIMARIES_FOR_FAILOVER } from '../tools/plan.js';
-import { DEFAULT_PORT, DEFAULT_STANDALONE_PORT, LOCALHOST } from '../deploy/ports.js';
+import { LOCALHOST } from '../deploy/ports.js';
 import { membersThatLeft } from '../tools/up/recovery/nodes-conf.js';
-import { inQuotes, NO_MODULES, NO_RELEASE, NO_SERVICE, type Setting } from '../deploy/redis-conf.js';
+import { NO_MODULES, NO_RELEASE, NO_SERVICE, type Setting } from '../deploy/redis-conf.js';
 import type { DirectoryClaim } from '../tools/running/directory-claim.js';
 import { killOrphans, orphansOf } from '../tools/running/orphans.js';
 import { claimOrDelegate, restartDetachedNodes } from '../tools/running/restart.js';
-import { PRIMARY_NAME, sentinelsOf, serversOf } from '../tools/sentinel/local.js';
+import { PRIMARY_NAME, sentinelsOf } from '../tools/sentinel/local.js';
 import { counted, firstFew, UserError } from '../tools/user-error.js';
 import { DIR_OPTION, NO_COLOR_OPTION } from './common-options.js';
 import { flagOf, flagOption, GIVEN, type ParsedOptions, type Subcommand } from './subcommand.js';
@@ -46,15 +47,18 @@ import { connectionExamples } from './cluster/connection-examples.js';
 import { currentShell, formatCommand } from './cluster/shell-command.js';
 import { clusterTable } from './cluster/cluster-table.js';
 import { FILE_NAME } from './deployment/file.js';
-import { applyLike, type LikeSettings, serviceIn } from './deployment/like.js';
-import { checkDeployment, DEPLOYMENT_OPTIONS, type Kind, kindOf, shapeOf, SINGLE_SHARD } from './deployment/options.js';
-import { type Removal, withRemoval } from './deployment/removed-keys.js';
+import { specIn } from './deployment/layout.js';
+import { serviceIn } from './deployment/like.js';
+import { DEPLOYMENT_OPTIONS } from './deployment/options.js';
+import { forgetsShape, type Removal, withRemoval } from './deployment/removed-keys.js';
 import { type Deployment, deploymentsOf, located, noDeploymentArgs, selectionOf } from './deployment/selection.js';
 import { applyProxyOptions, stopLocalProxy } from './proxy/local.js';
 import { directoryOf, mentionStrays } from './servers.js';
 import { printLocalStatus } from './status.js';
 import type { Terminal } from './terminal.js';
 import { completeChange } from '../tools/up/pending-change.js';
+import type { Layout } from '../tools/up/port-plan.js';
+import { passwordSettings, profileSettings } from '../deploy/conf.js';
 
 const OPTIONS = {
   ...DEPLOYMENT_OPTIONS,
@@ -91,10 +95,10 @@ export const upCommand: Subcommand<typeof OPTIONS> = {
 /** A deployment on its way through `up`. */
 interface Job {
   readonly name: string | null;
-  readonly options: UpOptions & LikeSettings & Removal;
+  readonly options: DeploymentSpec<UpOptions> & Removal;
   readonly fileKeys: readonly string[] | undefined;
   readonly dir: ClusterDirectory;
-  readonly layout: Pick<StartOptions, 'nodes' | 'replicas' | 'ports' | 'avoidPorts' | 'optionsFromFile'>;
+  readonly layout: Layout & Pick<StartOptions, 'avoidPorts' | 'optionsFromFile'>;
 }
 
 interface Claimed extends Job {
@@ -115,9 +119,10 @@ interface Started extends Claimed {
 }
 
 async function runUp(given: UpOptions, terminal: Terminal, root: string): Promise<number> {
-  const jobs = deploymentsOf(given).map((deployment, i, all) =>
-    located(deployment, () => jobOf(deployment, all.slice(0, i), terminal)),
-  );
+  const plan = (): Job[] =>
+    deploymentsOf(given).map((deployment, i, all) => located(deployment, () => jobOf(deployment, all.slice(0, i))));
+  const jobs = plan();
+  for (const { options } of jobs) if (options.note !== null) terminal.printError(`sextet: ${options.note}`);
   mentionStrays(given, terminal, root);
   const claims = new Map<Job, DirectoryClaim>();
   try {
@@ -132,7 +137,9 @@ async function runUp(given: UpOptions, terminal: Terminal, root: string): Promis
     }
     let code = 0;
     for (const job of running) code = Math.max(code, await reportAlreadyRunning(job, claims.size > 0, terminal, root));
-    const stopped = [...claims].map(([job, claim]) => ({ ...job, claim }));
+    // Another `up` may have created a directory before this one claimed it.
+    const current = plan();
+    const stopped = [...claims].map(([job, claim]) => ({ ...current[jobs.indexOf(job)]!, claim }));
     return stopped.length === 0 ? code : Math.max(code, await start(stopped, given, terminal, root));
   } finally {
     for (const claim of claims.values()) claim.drop();
@@ -140,13 +147,11 @@ async function runUp(given: UpOptions, terminal: Terminal, root: string): Promis
 }
 
 /** Checks the options against each other and against the directory. */
-function jobOf(deployment: Deployment<UpOptions>, earlier: readonly Deployment<UpOptions>[], terminal: Terminal): Job {
+function jobOf(deployment: Deployment<UpOptions>, earlier: readonly Deployment<UpOptions>[]): Job {
   const { name, options: given, keys, otherPorts = [], optionsFromFile = [] } = deployment;
-  const stated = applyLike(given, !given.noRest && !given.sentinel, terminal);
-  checkDeployment(stated);
-  const dir = new ClusterDirectory(stated.dir);
-  const removed = keys && dir.describe()?.fileKeys?.filter((key) => !keys.all.includes(key));
-  const options = withRemoval(stated, removed ?? []);
+  const dir = new ClusterDirectory(given.dir);
+  const removed = (keys && dir.describe()?.fileKeys?.filter((key) => !keys.all.includes(key))) ?? [];
+  const options = withRemoval(specIn(dir, given, name, forgetsShape(removed)), removed);
   if (options.dir === DEFAULT_DEV_DIR) directoryOf(options).refuseIfDevelopment(); // it may be in a parent folder
   if (options.like === null && !options.resets.includes('managed-service')) checkProxy(options, dir);
   checkDurability(options, dir);
@@ -154,48 +159,10 @@ function jobOf(deployment: Deployment<UpOptions>, earlier: readonly Deployment<U
   // The first table gets a default port that several want, whichever starts sooner.
   const defaults = earlier
     .filter(({ options }) => (options.port ?? options.ports) === null && dir.describe() === null)
-    .map(({ isCluster }) => (isCluster ? DEFAULT_PORT : DEFAULT_STANDALONE_PORT));
-  const layout = { ...layoutOf(options, name, dir), avoidPorts: [...otherPorts, ...defaults], optionsFromFile };
+    .map(({ isCluster }) => (isCluster ? DEFAULT_PORTS.cluster : DEFAULT_PORTS.standalone));
+  const mode = { standalone: options.kind !== 'cluster', hasSentinels: options.kind === 'sentinel' };
+  const layout = { ...options.shape, ...mode, avoidPorts: [...otherPorts, ...defaults], optionsFromFile };
   return { name, options, fileKeys: keys?.inFile, dir, layout };
-}
-
-const TITLES = { cluster: 'a cluster', standalone: 'a standalone server', sentinel: 'a Sentinel group' };
-
-function layoutOf(options: Job['options'], name: string | null, dir: ClusterDirectory): Job['layout'] {
-  const { nodes, replicas, ports } = options;
-  const before = dir.describe();
-  const wanted = kindOf(options) ?? (name === null && options.primaries === null ? null : 'cluster');
-  if (before === null) return { ...shapeOf(options, wanted ?? 'cluster'), ports };
-  const kind: Kind = sentinelsOf(before).length > 0 ? 'sentinel' : before.standalone ? 'standalone' : 'cluster';
-  const servers = serversOf(before);
-  const added = servers.filter(({ isAdded }) => isAdded);
-  const refuse = (problem: string): never => {
-    const advice = name === null ? 'use another --dir' : `run "sextet down --delete ${name}", which deletes its data`;
-    throw new UserError(`${dir.displayPath} contains ${problem}, or ${advice}`);
-  };
-  const service = options.like?.service;
-  const size = kind === 'cluster' ? SINGLE_SHARD.nodes : 1;
-  const isOneShard = servers.length === size && before.replicas === size - 1;
-  if (service && (kind === 'sentinel' || (service.isSingleShard && !isOneShard)))
-    refuse(`${TITLES[kind]} in a shape that ${service.title} does not have. Omit --like`);
-  if (wanted !== kind && (wanted === 'cluster' || name !== null)) refuse(`${TITLES[kind]}. Keep that mode`);
-  // `startCluster` explains a conflict.
-  if ((wanted ?? kind) !== kind || (kind !== 'cluster' && nodes !== null)) return { nodes, replicas, ports };
-  const shape = shapeOf(
-    options,
-    kind,
-    options.forgetsShape ? null : { nodes: servers.length, replicas: before.replicas },
-  );
-  // The options that created a cluster still describe it after add-node.
-  const isOriginal = shape.nodes === servers.length - added.length && shape.replicas === before.replicas;
-  if (isOriginal) return { nodes: null, replicas, ports: ports && [...ports, ...added.map(({ port }) => port)] };
-  if (name !== null && (shape.nodes !== servers.length || shape.replicas !== before.replicas)) {
-    const each = counted(before.replicas, 'replica', 'replicas');
-    refuse(
-      `${counted(servers.length, 'server', 'servers')} with ${each} per primary. Keep --replicas and --primaries or --nodes`,
-    );
-  }
-  return { ...shape, ports };
 }
 
 /** Restarts the stopped nodes of a deployment that is running. Returns null if it is not running. */
@@ -222,15 +189,15 @@ async function findRunning(
   return found;
 }
 
-/** `checkDeployment` knows only the service of the options, and a directory keeps that of an earlier start. */
-function checkProxy({ proxy, proxyPort, rest, restPort }: UpOptions, dir: ClusterDirectory): void {
+/** `resolveSpec` knows only the service of the options, and a directory keeps that of an earlier start. */
+function checkProxy(options: Job['options'], dir: ClusterDirectory): void {
   const service = serviceIn(dir);
-  const needsProxy = proxy || proxyPort !== null || (!dir.describe()?.standalone && (rest || restPort !== null));
+  const needsProxy = wantsProxy(options) || (options.kind === 'cluster' && wantsRest(options));
   if (needsProxy && service?.isSingleShard)
     throw new UserError(`${dir.displayPath} imitates ${service.title}, which has no proxy. Connect to its first port.`);
 }
 
-function checkDurability({ durability }: UpOptions, clusterDir: ClusterDirectory): void {
+function checkDurability({ durability }: Job['options'], clusterDir: ClusterDirectory): void {
   if (durability === null || clusterDir.describe() === null) return;
   const actual = clusterDir.isDurable ? 'quorum' : 'async';
   if (durability === actual) return;
@@ -355,14 +322,19 @@ function warnOfMembersThatLeft({ dir, description }: RunningCluster, terminal: T
 }
 
 /** Returns the redis.conf directives given by the options. --config overrides those that make the nodes reachable. */
-function settingsOf(options: UpOptions & LikeSettings): readonly Setting[] {
-  const { password } = options;
-  const modules = options.modules.map((module): Setting => ['loadmodule', moduleFile(module)]);
-  if (options.like !== null) modules.unshift(NO_MODULES); // the directory may have those of another image
-  const compat: Setting[] = options.compat === null ? [] : [['compat', options.compat], NO_RELEASE];
-  const like = options.likeSettings ? [NO_SERVICE, ...options.likeSettings] : [];
-  const settings = [...exposureSettings(options), ...compat, ...like, ...modules, ...options.settings];
-  return password === null ? settings : [...settings, ['requirepass', inQuotes(password)]];
+function settingsOf(spec: Job['options']): readonly Setting[] {
+  // The directory may have the directives of another image.
+  const unset = [
+    ...(spec.compat === null ? [] : [NO_RELEASE]),
+    ...(spec.like === null ? [] : [NO_SERVICE, NO_MODULES]),
+  ];
+  return [
+    ...exposureSettings(spec),
+    ...unset,
+    ...profileSettings(spec),
+    ...spec.settings,
+    ...passwordSettings(spec.password),
+  ];
 }
 
 const PARENT_EXITED = 'The parent process has exited. Use --detach to keep the nodes running after the parent exits.';

@@ -1,11 +1,12 @@
 /**
- * Finds a range of consecutive free ports for a cluster: a client port and a bus port (+10000) per node.
+ * Chooses free ports. The nodes of `up` get a range of consecutive ones: a client port and a bus port (+10000) each.
  *
  *    7000 … 7005 + 17000 … 17005     one is in use ─▶ 7100 … 7105 + 17100 … 17105     and so on
  *
  * Ranges are 100 apart, so that the port numbers stay easy to remember.
  */
 import { UserError } from '../base/user-error.js';
+import { freePortsAmong } from '../server/net/port-probe.js';
 
 export const BUS_OFFSET = 10_000;
 const MAX_PORT = 65_535;
@@ -13,9 +14,11 @@ const NEXT_RANGE = 100;
 /** The range for `--port 0`. These ports and their bus ports are below the ephemeral port range. */
 const ANYWHERE = { from: 20_000, to: 22_700 };
 
-/** The port used in the Redis Cluster tutorial. */
-export const DEFAULT_PORT = 7000;
-export const DEFAULT_STANDALONE_PORT = 6379;
+/**
+ * The range for single ports. It lies below the ephemeral range, from which an outgoing connection could take a port
+ * before the server binds it, and above the ports that `test/support/ports.mjs` reserves.
+ */
+export const SINGLE_PORTS = { first: 14_000, count: 6000 } as const;
 export const LOCALHOST = '127.0.0.1';
 
 export interface Chosen {
@@ -93,4 +96,44 @@ export async function takenOf(
   const all = withBusPorts(ports, hasBus);
   const free = await Promise.all(all.map(isFree));
   return all.filter((_, i) => !free[i]);
+}
+
+export function upwardsFrom(first: number): number[] {
+  return portsFrom(first, Math.min(MAX_PORT - first + 1, SINGLE_PORTS.count));
+}
+
+/** Returns all single ports, from the place that a number in [0, 1) selects. Parallel searches then rarely collide. */
+export function anywhereFrom(fraction: number): number[] {
+  const { first, count } = SINGLE_PORTS;
+  const start = Math.floor(fraction * count);
+  return Array.from({ length: count }, (_, i) => first + ((start + i) % count));
+}
+
+/** Returns the first `count` free candidates, or fewer. */
+export async function findPorts(
+  candidates: readonly number[],
+  count: number,
+  reserved: readonly (number | undefined)[] = [],
+): Promise<number[]> {
+  const ports: number[] = [];
+  for (let tried = 0; tried < candidates.length && ports.length < count; ) {
+    const next = candidates.slice(tried, (tried += count - ports.length));
+    ports.push(...(await freePortsAmong(next.filter((port) => !reserved.includes(port)))));
+  }
+  return ports;
+}
+
+export async function findPort(candidates: readonly number[], reserved?: number): Promise<number | null> {
+  return (await findPorts(candidates, 1, [reserved]))[0] ?? null;
+}
+
+/** Returns the candidates for the port option of the proxy or the REST endpoint, where 0 means any port. */
+export function candidatesFor(wanted: number | null, otherwise: readonly number[]): readonly number[] {
+  if (wanted === null) return otherwise;
+  return wanted === 0 ? anywhereFrom(Math.random()) : [wanted];
+}
+
+/** Returns true if the error says that the server's port is in use. */
+export function isPortInUse(error: unknown): boolean {
+  return String(error).includes('Address already in use');
 }

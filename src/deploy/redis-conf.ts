@@ -9,22 +9,14 @@ import { textOf } from '../node/config/file/text.js';
 import { splitArguments } from '../node/config/setting.js';
 import { GENERATED_HEADER } from '../server/start/home.js';
 import { UserError } from '../base/user-error.js';
+import { quote } from '../base/quoting.js';
+import { defaultDirectives } from './defaults.js';
 
 /** A directive name and the rest of its line, verbatim. */
 export type Setting = readonly [name: string, value: string];
 
-// biome-ignore format: a table
-const LOCAL_CLUSTER: readonly Setting[] = [
-  ['bind', '127.0.0.1 -::1'],               // local clients only
-  ['cluster-enabled', 'yes'],
-  ['cluster-config-file', 'nodes.conf'],
-  ['cluster-node-timeout', '5000'],         // as in the Redis tutorial; failover takes about 6 s
-  ['appendonly', 'yes'],                    // as in the Redis tutorial; a killed node keeps its writes
-  ['repl-diskless-sync-delay', '0'],        // no need to wait for more replicas
-];
-
 export function newConfig(port: number, settings: readonly Setting[], isStandalone = false): string {
-  const defaults = LOCAL_CLUSTER.filter(([name]) => !(isStandalone && name.startsWith('cluster-')));
+  const defaults = defaultDirectives('up', isStandalone ? 'standalone' : 'cluster');
   return withSettings(`${GENERATED_HEADER}\nport ${port}\n${defaults.map(lineOf).join('')}`, settings);
 }
 
@@ -45,9 +37,9 @@ export function withPort(config: string, settings: readonly Setting[], port: num
   return [['port', plain], ...tls, ...settings];
 }
 
-/** Quotes and escapes a value for redis.conf. */
+/** Quotes and escapes a value for redis.conf. Letters outside ASCII stay readable. */
 export function inQuotes(value: string): string {
-  return `"${value.replaceAll(/["\\]/g, (char) => `\\${char}`)}"`;
+  return `"${value.replace(/[\0-\x7f]+/g, (ascii) => quote(Buffer.from(ascii)).slice(1, -1))}"`;
 }
 
 /** Decodes a file as the server reads it. Throws a FileError if the server would refuse its encoding. */
@@ -82,7 +74,7 @@ export function hasService(config: string): boolean {
 
 /** Returns the setting that gives a directive the value it has in a new directory. */
 export function defaultOf(name: string): Setting {
-  return LOCAL_CLUSTER.find(([other]) => other === name) ?? [name, UNSET];
+  return defaultDirectives('up', 'cluster').find(([other]) => other === name) ?? [name, UNSET];
 }
 
 /** Removes all lines of a directive. */
@@ -181,6 +173,14 @@ export function withReplicaPassword(settings: readonly Setting[]): readonly Sett
   const password = own === undefined ? requirepass : /[\s"']/.test(own) ? inQuotes(own) : own;
   if (password === undefined || settings.some(([name]) => name === 'masterauth')) return settings;
   return [...settings, ['masterauth', password]];
+}
+
+export function settingOf(name: string, value: string | number | boolean): Setting {
+  return [name, typeof value === 'boolean' ? (value ? 'yes' : 'no') : String(value)];
+}
+
+export function linesOf(settings: readonly Setting[]): string[] {
+  return settings.map((setting) => lineOf(setting).slice(0, -1));
 }
 
 export function lineOf([name, value]: Setting): string {

@@ -1,6 +1,6 @@
 /** The REST endpoint that `up`, `exec`, the test API and development mode set up. */
 import { randomBytes } from 'node:crypto';
-import { inQuotes, type Setting } from './redis-conf.js';
+import { inQuotes, linesOf, type Setting } from './redis-conf.js';
 
 export interface RestEndpoint {
   readonly url: string;
@@ -39,5 +39,5 @@ export function restSettings({ port, token, readOnlyToken }: RestChoices): Setti
 }
 
 export function restLines(choices: RestChoices): string[] {
-  return restSettings(choices).map((setting) => setting.join(' '));
+  return linesOf(restSettings(choices));
 }

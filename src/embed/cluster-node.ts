@@ -46,11 +46,6 @@ export interface Placement<N extends TestClusterNode = TestClusterNode> {
   readonly slots: readonly SlotRange[];
 }
 
-/** The redis.conf lines that turn a server into a cluster node. */
-export function clusterLines({ busPort }: { readonly busPort: number }): readonly string[] {
-  return ['cluster-enabled yes', `cluster-port ${busPort}`, 'repl-diskless-sync-delay 0'];
-}
-
 export function placementOf<N extends TestClusterNode>(node: N): Placement<N> {
   return { node, primaryId: node.role === 'replica' ? node.primaryId : null, slots: node.slots };
 }

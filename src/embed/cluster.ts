@@ -1,6 +1,7 @@
 /** The base class of embedded clusters, for both in-process and subprocess nodes. */
 import type { InspectOptions } from 'node:util';
 import { EventEmitter } from 'node:events';
+import { isPortInUse } from '../deploy/ports.js';
 import type { Timer } from '../base/host.js';
 import { inSyncNodesOf } from '../client/durability.js';
 import { announcementsFor } from '../client/listed-replicas.js';
@@ -28,15 +29,16 @@ import { SextetError } from './error.js';
 import { INSPECT, summary } from './inspect.js';
 import { EventPoller } from './event-poller.js';
 import { serviceOf } from './like.js';
-import { ADD_NODE_RULES, commonOptionsOf, hostOf, restOptionsOf, shapeOf, WAIT_RULES } from './options.js';
+import { ADD_NODE_RULES, clusterSpecOf, commonOptionsOf, hostOf, restOptionsOf, WAIT_RULES } from './options.js';
 import { freePorts, requireUnshared } from './ports.js';
 import { EmbeddedProxy } from './proxy.js';
 import type * as api from './public.js';
 import { type Relayed, Relays } from './relay/relays.js';
-import { type AdvancedTime, isPortInUse, type NodeSnapshot, type TestServer } from './server.js';
+import type { AdvancedTime, NodeSnapshot, TestServer } from './server.js';
 import { functionsCommand, restoreCommand } from './server-state.js';
 import { Snapshots } from './snapshots.js';
 import { checkArgument, checkOptions, DURATION, either, FUNCTION, KEY, oneOf } from './validate.js';
+import { primaryCountOf } from '../deploy/spec.js';
 
 type Key = string | Uint8Array;
 
@@ -107,8 +109,9 @@ export abstract class TestCluster<N extends TestClusterNode = TestClusterNode> i
   /** Starts the cluster. Retries with different ports if another process takes one of them before the node binds it. */
   async start(): Promise<void> {
     const { port = 0, ports, rdb, proxy = false } = this.options;
-    const { primaries, replicas } = shapeOf(this.options);
-    const nodes = Array.from({ length: primaries * (1 + replicas) }, () => this.newNode());
+    const { shape } = clusterSpecOf(this.options);
+    const primaries = primaryCountOf(shape);
+    const nodes = Array.from({ length: shape.nodes }, () => this.newNode());
     const layout = nodes.map((node, i) => ({
       node,
       primaryId: i < primaries ? null : nodes[i % primaries]!.id,

@@ -1,20 +1,36 @@
 /** Resolves the options `like`, `compat` and `modules` of the APIs and the CLI. They must have been validated. */
-import { type Expansion, expandLike, findLike } from '../node/config/like.js';
+import { type Expansion, findLike } from '../node/config/like.js';
 import { expandModules, parseModules } from '../base/modules.js';
 import { isServiceHint } from '../base/services/names.js';
 import type { Service } from '../base/services/rule.js';
 import type { CommonOptions, LogEntry } from './public.js';
+import { settingOf } from '../deploy/redis-conf.js';
+import { type DeploymentOptions, expansionOf, NO_OPTIONS } from '../deploy/spec.js';
 
 export { describeNoSentinel, expectedLike, findLike, type Like } from '../node/config/like.js';
 
-export function resolveLike({ like, compat, modules: given, config = {} }: CommonOptions): Expansion {
-  const modules = typeof given === 'string' ? parseModules(given) : given ? expandModules(given) : null;
-  if (like === undefined)
-    return { compat: compat ?? null, modules: modules ?? [], note: null, olderRelease: null, service: null };
-  const hasCompat = (compat ?? config.compat) !== undefined;
-  const loadmodule = [config.loadmodule ?? []].flat().map(String);
-  const chosen = expandLike(findLike(like)!, { hasCompat, modules, loadmodule });
-  return { ...chosen, compat: compat ?? chosen.compat };
+/** Returns the options that all `start…` functions have, in the form that the CLI has them. */
+export function deploymentOptionsOf({
+  like,
+  compat,
+  modules,
+  password,
+  config = {},
+}: CommonOptions): DeploymentOptions {
+  return {
+    ...NO_OPTIONS,
+    like: like === undefined ? null : findLike(like),
+    compat: compat ?? null,
+    modules: typeof modules === 'string' ? parseModules(modules) : modules ? expandModules(modules) : null,
+    password: password ?? null,
+    settings: Object.entries(config).flatMap(([name, values]) =>
+      [values].flat().map((value) => settingOf(name, value)),
+    ),
+  };
+}
+
+export function resolveLike(options: CommonOptions): Expansion {
+  return expansionOf(deploymentOptionsOf(options));
 }
 
 /** The nodes of a cluster and the servers of `exec` get the directive instead of `like`. */

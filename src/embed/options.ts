@@ -1,24 +1,22 @@
 /**
  * The options of `startServer` and `startCluster`: their rules, and the redis.conf lines that they stand for.
  *
- * To add an option, declare it in public.d.ts and add its row here. If it sets a directive, add that to `directivesOf`.
+ * To add an option, declare it in public.d.ts and add its row here. If it sets a directive, add that to `configLines`.
  */
 import { resolve } from 'node:path';
 import { DURABILITY_MODES, QUORUM_DIRECTIVES } from '../client/durability.js';
 import { expectedLike, findLike, LIKE_NAMES } from '../node/config/like.js';
-import { MODULE_NAMES, moduleFile, parseModules } from '../base/modules.js';
+import { MODULE_NAMES, parseModules } from '../base/modules.js';
 import { PROFILE_NAMES } from '../base/profiles.js';
-import { quote } from '../base/quoting.js';
 import { HOST_NAME, NAMED_NODES } from '../deploy/host-name.js';
 import { DATA } from './data.js';
 import { directiveText } from './input-files.js';
-import { resolveLike, serviceOf } from './like.js';
+import { deploymentOptionsOf, resolveLike, serviceOf } from './like.js';
 import { HOST } from './ports.js';
 import type {
   AddNodeOptions,
   ClusterOptions,
   CommonOptions,
-  Config,
   Disturbance,
   RestOptions,
   ServerOptions,
@@ -35,6 +33,18 @@ import {
   FUNCTION,
 } from './validate.js';
 import { integer, invalidOption, isPlainObject, OBJECT, oneOf, rule, type Rules, TEXT } from './validate.js';
+import { passwordSettings, profileSettings, tlsSettings } from '../deploy/conf.js';
+import { DEFAULT_CLUSTER } from '../deploy/defaults.js';
+import { inQuotes, linesOf, type Setting } from '../deploy/redis-conf.js';
+import {
+  type DeploymentSpec,
+  expansionOf,
+  MAX_NODES,
+  NO_OPTIONS,
+  resolveSpec,
+  SINGLE_SHARD,
+  singleShardConflictIn,
+} from '../deploy/spec.js';
 
 export const PORT = integer(0, 65_535);
 export const PORTS = arrayOf(integer(1, 65_535));
@@ -146,10 +156,9 @@ export function checkClusterOptions(options: ClusterOptions): void {
     throw invalidOption(
       "Use the option 'durability' instead of the directive, because it changes how a cluster starts",
     );
-  checkSingleShard(options);
-  const { port = 0 } = options;
-  const { primaries, replicas } = shapeOf(options);
-  const count = primaries * (1 + replicas);
+  const { port = 0, primaries = DEFAULT_CLUSTER.primaries, replicas = 0 } = options;
+  if (primaries * (1 + replicas) > MAX_NODES) throw invalidOption(`A cluster can have at most ${MAX_NODES} nodes`);
+  const count = clusterSpecOf(options).shape.nodes;
   if (!PORT.accepts(port + count - 1))
     throw invalidOption(`The cluster needs ${count} ports from ${port}. Use a lower port.`);
   if (options.ports && port !== 0) throw invalidOption("startCluster() takes 'port' or 'ports', not both");
@@ -157,25 +166,16 @@ export function checkClusterOptions(options: ClusterOptions): void {
   if (typeof options.proxy === 'object') checkOptions('startCluster', options.proxy, { port: PORT });
 }
 
-export function shapeOf(options: ClusterOptions): { primaries: number; replicas: number } {
-  const { primaries = 3, replicas = 0 } = options;
-  return serviceOf(options)?.isSingleShard ? { primaries: 1, replicas: 1 } : { primaries, replicas };
-}
-
-function checkSingleShard(options: ClusterOptions): void {
+/** Throws if the options do not fit the service that they name. */
+export function clusterSpecOf(options: ClusterOptions): DeploymentSpec {
   const service = serviceOf(options);
-  if (!service?.isSingleShard) return;
-  const { primaries = 1, replicas = 1, proxy, rest, durability } = options;
-  const conflicts = {
-    primaries: primaries !== 1,
-    replicas: replicas !== 1,
-    proxy,
-    rest,
-    durability: durability === 'quorum',
-  };
-  const name = Object.entries(conflicts).find(([, isSet]) => isSet)?.[0];
-  if (name !== undefined)
-    throw invalidOption(`${service.title} is always one primary and a port for reads. Omit the option '${name}'.`);
+  const { primaries = null, replicas = null, durability = null } = options;
+  const given = { ...NO_OPTIONS, primaries, replicas, durability, proxy: !!options.proxy, rest: !!options.rest };
+  if (!service?.isSingleShard)
+    return resolveSpec({ ...given, primaries: primaries ?? DEFAULT_CLUSTER.primaries }, 'cluster');
+  const name = singleShardConflictIn(given)?.match(/\w+/)?.[0];
+  if (name === undefined) return resolveSpec({ ...given, ...SINGLE_SHARD }, 'cluster');
+  throw invalidOption(`${service.title} is always one primary and a port for reads. Omit the option '${name}'.`);
 }
 
 export function checkPortCount(ports: readonly number[] | undefined, count: number): void {
@@ -221,8 +221,7 @@ export function commonOptionsOf(options: CommonOptions & Pick<ClusterOptions, 'r
   const inherited = Object.entries(options).filter(([name]) => name in COMMON_RULES && name !== 'like');
   const { compat, modules, olderRelease, service } = resolveLike(options);
   const config = {
-    ...(service && { 'managed-service': service }),
-    ...(olderRelease && { 'warn-newer-than': olderRelease }),
+    ...Object.fromEntries(profileSettings({ olderRelease, service, compat: null, modules: [] })),
     // The proxy has the REST endpoint, but the nodes run its scripts.
     ...(restOptionsOf(options) && { 'lua-key-locking': true }),
     ...options.config,
@@ -251,30 +250,23 @@ export function restOptionsOf(options: Pick<ServerOptions, 'rest' | 'like'>): Re
   return rest === true ? {} : rest || null;
 }
 
-/** The directives that the options stand for. `config` comes last, so it can override the others. */
-function directivesOf(options: CommonOptions): readonly Config[] {
-  const aclFile = directiveText(options, 'aclfile');
-  const password = options.password === undefined ? null : quoted(options.password);
-  // Replicas log in with the password, wherever it is set.
-  const primaryAuth = password ?? options.config?.requirepass;
-  const { compat, modules, olderRelease, service } = resolveLike(options);
-  return [
-    service === null ? {} : { 'managed-service': service },
-    hostOf(options) === HOST ? {} : Object.fromEntries(NAMED_NODES),
-    compat === null ? {} : { compat },
-    olderRelease === null ? {} : { 'warn-newer-than': olderRelease },
-    { loadmodule: modules.map(moduleFile) },
-    password === null ? {} : { requirepass: password },
-    primaryAuth === undefined ? {} : { masterauth: primaryAuth },
-    // The path is absolute, because a child process has another working directory.
-    { ...options.config, ...(aclFile === '' ? {} : { aclfile: quoted(resolve(aclFile)) }) },
-  ];
-}
-
+/** The lines that the options stand for. `config` comes last, so it can override the others. */
 export function configLines(options: CommonOptions): string[] {
-  return directivesOf(options)
-    .flatMap((directives) => Object.entries(directives))
-    .flatMap(([name, value]) => [value].flat().map((each) => `${name} ${formatValue(each)}`));
+  const given = deploymentOptionsOf(options);
+  const password = passwordSettings(given.password);
+  // Replicas log in with the password, wherever it is set.
+  const primaryAuth = password[0]?.[1] ?? given.settings.findLast(([name]) => name === 'requirepass')?.[1];
+  const aclFile = directiveText(options, 'aclfile');
+  return linesOf([
+    ...profileSettings(expansionOf(given)),
+    ...(hostOf(options) === HOST ? [] : NAMED_NODES),
+    ...password,
+    ...(primaryAuth === undefined ? [] : [['masterauth', primaryAuth] as const]),
+    // The path is absolute, because a child process has another working directory.
+    ...given.settings.map(
+      (one): Setting => (one[0] === 'aclfile' && aclFile ? [one[0], inQuotes(resolve(aclFile))] : one),
+    ),
+  ]);
 }
 
 /** False for a line that changes no reply. A running server without it can still be shared. */
@@ -285,19 +277,6 @@ export function affectsReplies(line: string): boolean {
 /** With certificates, the port accepts only TLS, and replication and the cluster bus use TLS too. */
 export function listenerLines(port: number, files: TlsFiles | null): string[] {
   if (files === null) return [`port ${port}`];
-  const paths = [
-    `tls-cert-file ${quoted(files.cert)}`,
-    `tls-key-file ${quoted(files.key)}`,
-    `tls-ca-cert-file ${quoted(files.ca)}`,
-  ];
-  return ['port 0', `tls-port ${port}`, ...paths, 'tls-auth-clients no', 'tls-replication yes', 'tls-cluster yes'];
-}
-
-function quoted(text: string): string {
-  return quote(Buffer.from(text));
-}
-
-function formatValue(value: string | number | boolean): string {
-  if (typeof value === 'boolean') return value ? 'yes' : 'no';
-  return value === '' ? '""' : String(value);
+  const tls = tlsSettings(inQuotes(files.cert), inQuotes(files.key), inQuotes(files.ca));
+  return ['port 0', `tls-port ${port}`, ...linesOf(tls)];
 }

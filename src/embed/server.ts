@@ -5,6 +5,7 @@
  * The subclasses are in `in-process/` and `subprocess/`.
  */
 import type { InspectOptions } from 'node:util';
+import { isPortInUse } from '../deploy/ports.js';
 import type { Timer } from '../base/host.js';
 import { KEY_TYPE_NAMES } from '../keyspace/types/modules/module-type.js';
 import type { Reply as RawReply } from '../resp/reply-reader.js';
@@ -38,6 +39,8 @@ import { type Relayed, Relays } from './relay/relays.js';
 import { captureState, type KeyRecorder, type RestoreScope, restoreState, type ServerState } from './server-state.js';
 import { Snapshots } from './snapshots.js';
 import { checkArgument, DURATION } from './validate.js';
+import { defaultDirectives, type Kind } from '../deploy/defaults.js';
+import { linesOf } from '../deploy/redis-conf.js';
 
 export { keepAlive } from './calls.js';
 export type { CommandArg } from './connection.js';
@@ -103,7 +106,8 @@ export abstract class TestServer<I extends Instance = Instance> implements Serve
   protected abstract readonly clock: AdvancedTime;
   instance: I | null = null;
   certificates: Certificates | null = null;
-  protected readonly isClusterNode: boolean = false;
+  /** The kind of deployment that the server belongs to. */
+  protected readonly kind: Kind = 'standalone';
   private hasInputFiles = false;
   /** Set by `close`, so that work which is still in progress does not start the server again. */
   isClosed = false;
@@ -205,14 +209,20 @@ export abstract class TestServer<I extends Instance = Instance> implements Serve
 
   protected copyInputFiles(): void {
     const { rdb } = this.options;
-    if (rdb !== undefined && !this.isClusterNode) this.writeFile(rdbFileName(this.options), readInputFile(rdb, 'rdb'));
+    if (rdb !== undefined && this.kind !== 'cluster')
+      this.writeFile(rdbFileName(this.options), readInputFile(rdb, 'rdb'));
   }
 
   private async startAndLoad(): Promise<void> {
     this.checkNotClosed();
     const listeners = listenerLines(this.port, this.certificates?.files ?? null);
     if (this.rest !== undefined) listeners.push(...restLines(this.rest), `rest-bind ${HOST}`);
-    const lines = [...listeners, `bind ${HOST}`, 'save ""', ...this.extraConfig, ...configLines(this.options)];
+    const lines = [
+      ...listeners,
+      ...linesOf(defaultDirectives('api', this.kind)),
+      ...this.extraConfig,
+      ...configLines(this.options),
+    ];
     const instance = await this.startInstance(lines.join('\n'));
     if (this.isClosed) {
       instance.loaded.catch(() => {}); // the error below says why the load ends
@@ -286,7 +296,7 @@ export abstract class TestServer<I extends Instance = Instance> implements Serve
 
   [INSPECT](_depth: number, options: InspectOptions): string {
     const { address, isRunning, role, state }: TestServer & Partial<Pick<ClusterNode, 'role' | 'state'>> = this;
-    if (this.isClusterNode)
+    if (this.kind === 'cluster')
       return summary('ClusterNode', { address, role: isRunning ? role : undefined, state }, options);
     return summary('Server', { address, isRunning, isPaused: this.instance?.isPaused || undefined }, options);
   }
@@ -480,7 +490,7 @@ export abstract class TestServer<I extends Instance = Instance> implements Serve
   }
 
   private checkStandalone(method: string): void {
-    if (this.isClusterNode)
+    if (this.kind === 'cluster')
       throw new SextetError('UNSUPPORTED', `A cluster node has no ${method}() of its own. Call cluster.${method}().`);
   }
 
@@ -527,9 +537,4 @@ export abstract class TestServer<I extends Instance = Instance> implements Serve
   async finish(limits: readonly CommandArgs[]): Promise<void> {
     if (limits.length > 0) await this.withAdminConnection((runner) => executeAll(runner, limits));
   }
-}
-
-/** Returns true if the error says that the server's port is in use. */
-export function isPortInUse(error: unknown): boolean {
-  return String(error).includes('Address already in use');
 }

@@ -7,26 +7,11 @@
  *                                    node-3   10923-16383  ◀── node-6
  */
 import { bitmapOf, divideSlots, formatRanges, rangesIn, SLOT_COUNT, type SlotRange } from '../slots/slot-set.js';
-import { UserError } from './user-error.js';
 
 export { divideSlots, formatRanges, SLOT_COUNT, type SlotRange };
 
-export interface Shape {
-  readonly nodes: number;
-  /** Replicas per primary. */
-  readonly replicas: number;
-}
-
 /** The minimum number of primaries for automatic failover. With fewer, one failure leaves no majority. */
 export const PRIMARIES_FOR_FAILOVER = 3;
-
-export function primaryCountOf(shape: Shape): number {
-  const count = Math.floor(shape.nodes / (shape.replicas + 1));
-  if (count >= 1) return count;
-  throw new UserError(
-    `${shape.nodes} nodes are too few for ${shape.replicas} replicas per primary. Use --nodes ${shape.replicas + 1} or more`,
-  );
-}
 
 /** Returns the index of the planned primary for the node at `index`, or null if that node is a primary. */
 export function plannedPrimaryOf(index: number, primaries: number): number | null {

@@ -1,7 +1,7 @@
 /** Tests what the options of a deployment mean, and how sextet.toml and a command line combine. */
 import { describe, expect, test } from 'vitest';
+import { kindOf, resolveSpec } from '../../src/deploy/spec.js';
 import { parseCommandLine } from '../../src/cli/command-line.js';
-import { kindOf, shapeOf } from '../../src/cli/deployment/options.js';
 import { deploymentsOf } from '../../src/cli/deployment/selection.js';
 import { plansOf } from '../../src/cli/exec/plans.js';
 import { directoryOf } from '../../src/cli/servers.js';
@@ -35,7 +35,7 @@ test.each([
 ])('up and exec agree that %s means %s', (flags, expected) => {
   const options = parse(`up ${flags}`);
   const kind = kindOf(options) ?? 'cluster';
-  const { nodes, replicas } = shapeOf(options, kind);
+  const { nodes, replicas } = resolveSpec(options, kind).shape;
   expect([`${kind} ${nodes}/${replicas}`, ...plans(`exec ${flags} true`)]).toEqual([expected, expected]);
 });
 

@@ -10,16 +10,10 @@
  */
 import { Cluster } from 'ioredis';
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { serverCommand } from '../../src/deploy/spawn.js';
 import { fieldOf } from '../../src/client/info.js';
 import { Connection } from '../../src/tools/net/connection.js';
-import {
-  type NodeProcess,
-  sendSignal,
-  serverCommand,
-  shutDown,
-  startNode,
-  whenReady,
-} from '../../src/tools/up/launch.js';
+import { type NodeProcess, sendSignal, shutDown, startNode, whenReady } from '../../src/tools/up/launch.js';
 import { type ManagedNode, verdictOf } from '../../src/tools/up/manager.js';
 import { LOCALHOST } from '../../src/deploy/ports.js';
 import type { Topology } from '../../src/tools/topology.js';

@@ -2,9 +2,9 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { serverCommand } from '../../src/deploy/spawn.js';
 import { startCluster, type RunningCluster } from '../../src/tools/up/cluster.js';
 import { ClusterDirectory } from '../../src/tools/up/cluster-directory.js';
-import { serverCommand } from '../../src/tools/up/launch.js';
 import type { Setting } from '../../src/deploy/redis-conf.js';
 
 export const ROOT = join(import.meta.dirname, '..', '..');

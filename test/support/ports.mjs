@@ -13,7 +13,7 @@ export const BUS_PORT_OFFSET = 10_000;
 
 /**
  * A server that a test has killed must get its port back. So these ranges and their bus ports overlap neither each
- * other, nor the ranges of `src/embed/ports.ts` and `src/deploy/ports.ts`, nor the ephemeral range.
+ * other, nor the ranges of `src/deploy/ports.ts`, nor the ephemeral range.
  */
 export const PORT_RANGES = {
   officialSuites: { first: 1_100, count: 1_600 },

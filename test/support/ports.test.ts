@@ -1,6 +1,6 @@
 /** A port that two allocators share can be taken from a server while a test restarts it. */
 import { expect, test } from 'vitest';
-import { PORT_RANGE } from '../../src/embed/ports.js';
+import { SINGLE_PORTS as PORT_RANGE } from '../../src/deploy/ports.js';
 import { portsFrom, startAnywhere, withBusPorts } from '../../src/deploy/ports.js';
 import { PORT_RANGES } from './ports.mjs';
 

@@ -1,14 +1,8 @@
 /** Tests slot and replica planning. The slot ranges match redis-cli --cluster create. */
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import {
-  countSlots,
-  formatRanges,
-  divideSlots,
-  plannedPrimaryOf,
-  primaryCountOf,
-  SLOT_COUNT,
-} from '../../src/tools/plan.js';
+import { primaryCountOf } from '../../src/deploy/spec.js';
+import { countSlots, formatRanges, divideSlots, plannedPrimaryOf, SLOT_COUNT } from '../../src/tools/plan.js';
 
 test.each<[number, string]>([
   [1, '0-16383'],

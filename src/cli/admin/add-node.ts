@@ -1,4 +1,5 @@
 /** `sextet add-node`: starts another node in the local cluster, or joins a running server to another cluster. */
+import { serverCommand } from '../../deploy/spawn.js';
 import { formatAddress } from '../../client/address.js';
 import { addNode } from '../../tools/admin/changes.js';
 import { checkDefinitions } from '../../tools/admin/definitions.js';
@@ -10,7 +11,6 @@ import { isReachable, type LocalTarget, type ReachableNode, type Survey } from '
 import type { Endpoint } from '../../tools/net/access.js';
 import { SLOT_COUNT } from '../../tools/plan.js';
 import type { Member } from '../../tools/up/cluster-directory.js';
-import { serverCommand } from '../../tools/up/launch.js';
 import { LOCALHOST } from '../../deploy/ports.js';
 import { firstFew, UserError } from '../../tools/user-error.js';
 import { currentShell, formatCommand } from '../cluster/shell-command.js';

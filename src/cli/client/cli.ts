@@ -1,10 +1,11 @@
 /** `sextet cli`: a client with the common options and the output of redis-cli, for users who do not have that. */
+import { DEFAULT_PORTS } from '../../deploy/defaults.js';
 import { SEXTET_VERSION } from '../../base/version.js';
 import { ConnectError, ConnectionLostError } from '../../tools/client/reply-stream.js';
 import { describeAccess } from '../../tools/doctor/access.js';
 import { classifyError, whyNotConnected } from '../../tools/net/access.js';
 import type { Tls } from '../../tools/tls/secure.js';
-import { DEFAULT_STANDALONE_PORT, LOCALHOST } from '../../deploy/ports.js';
+import { LOCALHOST } from '../../deploy/ports.js';
 import { UserError } from '../../tools/user-error.js';
 import { credentialsOf, isAddress, namedServer, parseServer } from '../endpoints.js';
 import { endpointOf, resolveServer } from '../servers.js';
@@ -70,7 +71,7 @@ async function destinationOf(options: CliOptions, root: string): Promise<Destina
       followsRedirects,
       isAnyNode: false,
     };
-  const defaultAddress = { host: LOCALHOST, port: DEFAULT_STANDALONE_PORT };
+  const defaultAddress = { host: LOCALHOST, port: DEFAULT_PORTS.standalone };
   const preferences = { defaultAddress, prefersCluster: followsRedirects };
   // The forms of redis-cli send only the login that they are given, so a script can check that a password is required.
   const isLiteral =

@@ -3,8 +3,9 @@
  * this small bundle, without commander and the other subcommands. Bypassing the loader and its code cache
  * saves no time.
  */
+import { DEFAULT_PORTS } from '../../deploy/defaults.js';
 import { saveCodeCache } from '../../server/bundle/api.js';
-import { DEFAULT_STANDALONE_PORT, LOCALHOST } from '../../deploy/ports.js';
+import { LOCALHOST } from '../../deploy/ports.js';
 import { credentialsOf } from '../endpoints.js';
 import { runProgram } from '../run-program.js';
 import { requireAddress } from '../server-url.js';
@@ -54,7 +55,7 @@ function parse(args: readonly string[]): CliOptions | null {
 
 function destinationOf(options: CliOptions): Destination {
   const { socket, host, database, followsRedirects } = options;
-  const port = options.port ?? DEFAULT_STANDALONE_PORT;
+  const port = options.port ?? DEFAULT_PORTS.standalone;
   const tcpAddress = host === null ? { host: LOCALHOST, port } : requireAddress(`${host}:${port}`);
   return {
     address: socket === null ? tcpAddress : { path: socket },

@@ -2,9 +2,10 @@
  * Supervises the cluster while `sextet up` runs in the foreground: reports node exits and failovers, restarts nodes
  * when another `sextet up` requests it, and stops all nodes on exit.
  */
+import { LOG_TAIL_LINES } from '../../deploy/spawn.js';
 import type { RunningCluster } from '../../tools/up/cluster.js';
 import type { Member } from '../../tools/up/cluster-directory.js';
-import { describeExit, LOG_TAIL_LINES, type NodeProcess } from '../../tools/up/launch.js';
+import { describeExit, type NodeProcess } from '../../tools/up/launch.js';
 import type { LauncherRequest } from '../../tools/running/directory-claim.js';
 import { type FailoverOutcome, failoverOutcomeOf } from '../../tools/running/failover-outcome.js';
 import { describeKilled } from '../../tools/running/stop.js';

@@ -8,22 +8,23 @@ import { parseEnv } from 'node:util';
 import { isMissing, removeDurably, writeFilesSync } from '../../tools/durable-files.js';
 import { isPortFree } from '../../server/net/port-probe.js';
 import type { ClusterDirectory } from '../../tools/up/cluster-directory.js';
-import { startAnywhere } from '../../deploy/ports.js';
+import { candidatesFor, findPort, upwardsFrom } from '../../deploy/ports.js';
 import { configText, type Setting } from '../../deploy/redis-conf.js';
 import { createRestEndpoint, type RestEndpoint, restSettings } from '../../deploy/rest-endpoint.js';
 import { sentinelsOf } from '../../tools/sentinel/local.js';
 import { UserError, withFile } from '../../tools/user-error.js';
 import { PORT_RANGE } from '../common-options.js';
 import { flagOption, integerOption, type ParsedOptions, UsageError } from '../subcommand.js';
+import { DEFAULT_PORTS } from '../../deploy/defaults.js';
+import { wantsRest } from '../../deploy/spec.js';
 
-const DEFAULT_PORT = 8079;
 const ENV_FILE = 'rest.env';
 
 export const REST_OPTIONS = {
   rest: flagOption('--rest', "also serve Upstash's REST protocol; a cluster gets a proxy for it"),
   restPort: integerOption('--rest-port <port>', 'HTTP port of --rest, which it implies; 0 picks a free one', {
     ...PORT_RANGE,
-    defaultText: `for up, ${DEFAULT_PORT}`,
+    defaultText: `for up, ${DEFAULT_PORTS.rest}`,
   }),
   noRest: flagOption('--no-rest', 'run no REST endpoint, despite --like or an earlier --rest'),
 };
@@ -62,12 +63,12 @@ export function localRestOf(dir: ClusterDirectory): RestEndpoint | null {
   throw new UserError(`${path} lacks the URL or a token. Remove the file, and start the nodes with --rest again.`);
 }
 
-function wantsRest({ rest, restPort, noRest }: Options, dir: ClusterDirectory): boolean {
-  return rest || restPort !== null || (!noRest && hasRest(dir));
+function getsRest(options: Options, dir: ClusterDirectory): boolean {
+  return wantsRest(options) || (!options.noRest && hasRest(dir));
 }
 
 export function checkRestOptions(options: Options, dir: ClusterDirectory): void {
-  if (!wantsRest(options, dir)) return;
+  if (!getsRest(options, dir)) return;
   const previous = dir.describe();
   if (previous !== null && sentinelsOf(previous).length > 0)
     throw new UsageError('--rest does not apply to --sentinel');
@@ -79,7 +80,7 @@ export function checkRestOptions(options: Options, dir: ClusterDirectory): void 
 export async function planRest(options: Options, dir: ClusterDirectory): Promise<RestPlan> {
   const description = dir.describe();
   const isStandalone = options.standalone || description?.standalone === true;
-  if (!wantsRest(options, dir)) {
+  if (!getsRest(options, dir)) {
     // The directives decide, because the user may have removed rest.env.
     const config = description?.members[0] && dir.configOf(description.members[0]);
     const firstSettings: Setting[] = /^rest-port /m.test(config ?? '') ? [['rest-port', '0']] : [];
@@ -87,20 +88,16 @@ export async function planRest(options: Options, dir: ClusterDirectory): Promise
   }
   const previous = localRestOf(dir);
   const own = previous === null ? undefined : (description?.homePorts?.rest ?? previous.port);
-  const endpoint = createRestEndpoint(await choosePort(options.restPort, own), previous ?? {});
+  const candidates = candidatesFor(options.restPort, upwardsFrom(own ?? DEFAULT_PORTS.rest));
+  const port = await findPort(candidates);
+  if (port === null)
+    throw new UserError(
+      `Cannot open the REST endpoint. Port ${candidates[0]} is not available. Use another --rest-port.`,
+    );
+  const endpoint = createRestEndpoint(port, previous ?? {});
   const homePort = options.restPort === null && endpoint.port !== own ? own : undefined;
   if (isStandalone) return { endpoint, homePort, settings: [], firstSettings: restSettings(endpoint) };
   return { endpoint, homePort, settings: [['lua-key-locking', 'yes']], firstSettings: [] };
-}
-
-async function choosePort(wanted: number | null, previous = DEFAULT_PORT): Promise<number> {
-  // The nodes and the proxy choose their ports before this one is open, and may draw the same start.
-  let port = wanted === 0 ? startAnywhere(Math.random()) - 1 : (wanted ?? previous);
-  for (; !(await isPortFree(port)); port++) {
-    if (wanted || port === PORT_RANGE.max)
-      throw new UserError(`Cannot open the REST endpoint. Port ${port} is not available. Use another --rest-port.`);
-  }
-  return port;
 }
 
 export function saveRest(dir: ClusterDirectory, endpoint: RestEndpoint | null): void {

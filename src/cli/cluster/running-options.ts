@@ -110,7 +110,7 @@ function hasModules(config: string, names: readonly string[]): boolean {
 function isLike({ service }: Like, { configs, conf }: Running, { modules, settings }: UpOptions): boolean {
   if (configs.some((config) => valueIn(config, 'managed-service') !== (service?.directive ?? null))) return false;
   if (conf?.hashes.loadmodule !== undefined) return true; // the user's redis.conf adds its own
-  const count = modules.length + settings.filter(([name]) => name === 'loadmodule').length;
+  const count = (modules?.length ?? 0) + settings.filter(([name]) => name === 'loadmodule').length;
   return configs.every((config) => valuesIn(config, 'loadmodule').length <= count);
 }
 

@@ -11,6 +11,7 @@ import { DIR_OPTION } from '../common-options.js';
 import { isAddress } from '../endpoints.js';
 import { flagOf, type OptionSpec, UsageError } from '../subcommand.js';
 import { DEPLOYMENT_OPTIONS } from './options.js';
+import { settingOf } from '../../deploy/redis-conf.js';
 
 export const FILE_NAME = 'sextet.toml';
 
@@ -164,5 +165,5 @@ function textsOf(key: string, { flags }: OptionSpec<unknown>, value: unknown): s
 
 function directiveOf(name: string, value: unknown): string {
   if (typeof value === 'object') throw new UsageError(`config ${name} must be a string, a number, true or false`);
-  return `${name}=${typeof value === 'boolean' ? (value ? 'yes' : 'no') : value}`;
+  return settingOf(name, value as string | number | boolean).join('=');
 }

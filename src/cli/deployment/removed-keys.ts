@@ -4,7 +4,7 @@
  */
 import { WITH_TLS } from '../../tools/tls/local.js';
 import type { Flags } from '../subcommand.js';
-import type { DeploymentOptions } from './options.js';
+import { type DeploymentOptions, wantsProxy, wantsRest } from '../../deploy/spec.js';
 
 /** Returns the keys that are set. Each directive and each module is a key of its own, such as `config maxmemory`. */
 export function keysOf(flags: Flags): string[] {
@@ -41,9 +41,12 @@ export interface Removal {
   /** The directives that return to their defaults. */
   readonly resets: readonly string[];
   readonly forgetsPorts: boolean;
-  readonly forgetsShape: boolean;
   /** The removed keys that running nodes cannot lose. */
   readonly needsRestart: readonly string[];
+}
+
+export function forgetsShape(removed: readonly string[]): boolean {
+  return ['primaries', 'replicas', 'nodes', 'ports'].some((key) => removed.includes(key));
 }
 
 /** Returns the options with the effect of the `removed` keys. */
@@ -52,17 +55,14 @@ export function withRemoval<Options extends DeploymentOptions>(
   removed: readonly string[],
 ): Options & Removal {
   const lost = (...keys: string[]): boolean => keys.some((key) => removed.includes(key));
-  const wantsRest = options.rest || options.restPort !== null;
-  const wantsProxy = options.proxy || options.proxyPort !== null;
   const forgetsPorts = lost('port', 'ports') && (options.port ?? options.ports) === null;
   return {
     ...options,
-    noRest: options.noRest || (lost('rest', 'rest-port', 'like') && !wantsRest),
-    noProxy: options.noProxy || (lost('proxy', 'proxy-port') && !wantsProxy && !wantsRest),
+    noRest: options.noRest || (lost('rest', 'rest-port', 'like') && !wantsRest(options)),
+    noProxy: options.noProxy || (lost('proxy', 'proxy-port') && !wantsProxy(options) && !wantsRest(options)),
     durability: options.durability ?? (lost('durability') ? 'async' : null),
     resets: [...new Set(removed.flatMap(directivesOf))],
     forgetsPorts,
-    forgetsShape: lost('primaries', 'replicas', 'nodes', 'ports'),
     needsRestart: removed.filter((key) => directivesOf(key).length > 0 || (forgetsPorts && /^ports?$/.test(key))),
   };
 }

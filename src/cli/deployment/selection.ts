@@ -5,10 +5,11 @@
  */
 import { existsSync, readdirSync } from 'node:fs';
 import { basename, join, resolve } from 'node:path';
+import { kindOf, resolveSpec } from '../../deploy/spec.js';
+import { DEFAULT_CLUSTER, KINDS } from '../../deploy/defaults.js';
 import { refusedDirective } from '../../embed/directive-check.js';
 import { findLike } from '../../embed/like.js';
 import { isCommandName, nearest } from '../../embed/names.js';
-import { PRIMARIES_FOR_FAILOVER } from '../../tools/plan.js';
 import { isDirectory } from '../../tools/durable-files.js';
 import { canonical } from '../../tools/running/directory-claim.js';
 import { ClusterDirectory } from '../../tools/up/cluster-directory.js';
@@ -26,7 +27,7 @@ import {
   UsageError,
 } from '../subcommand.js';
 import { type DeploymentFile, FILE_NAME } from './file.js';
-import { checkDeployment, type DeploymentOptions, kindOf, KINDS, namedPortsOf, shapeOf } from './options.js';
+import type { DeploymentOptions } from './options.js';
 import { keysOf } from './removed-keys.js';
 
 /** The key of the `Selection` in a command's options. It is absent if the command does not use the file. */
@@ -237,7 +238,7 @@ function deploymentsIn<Table extends OptionTable>(
     const hasSize = ['primaries', 'nodes', 'ports', 'standalone', 'sentinel'].some((key) => keys.all.includes(key));
     const isSingleShard = findLike(flags.get('--like')?.at(-1) ?? env.SEXTET_LIKE ?? '')?.service?.isSingleShard;
     if (inFile.has('--replicas') && !hasSize && !isSingleShard && !env.SEXTET_NODES)
-      flags.set('--primaries', [`${PRIMARIES_FOR_FAILOVER}`]);
+      flags.set('--primaries', [`${DEFAULT_CLUSTER.primaries}`]);
     return {
       name,
       keys,
@@ -283,18 +284,14 @@ function checkAll(all: readonly Deployment<DeploymentOptions>[], dirOf: (name: s
       };
       if (kindOf(options) === null && /^(standalone|sentinel)$/i.test(name))
         throw new UsageError(`would be a cluster. Add "${name.toLowerCase()} = true", or "cluster = true"`);
-      checkDeployment(options);
+      const { kind, shape, namedPorts: clients, compat } = resolveSpec(options, kindOf(options) ?? 'cluster');
       // The check loads the server's code, which a start without directives does not need.
-      const compat = options.compat ?? options.like?.compat ?? null;
       const refused = options.settings.length === 0 ? null : refusedDirective(options.settings, compat);
       if (refused !== null) throw new UsageError(`--config ${refused.name}: ${refused.reason}`);
       if (options.conf !== null && !existsSync(options.conf))
         throw new UsageError(`--conf names ${options.conf}, which does not exist`);
       // The file systems of macOS and Windows ignore case.
       claim(canonical(resolve(dirOf(name))).toLowerCase(), '--dir', `the directory ${dirOf(name)}`);
-      const kind = kindOf(options) ?? 'cluster';
-      const shape = shapeOf(options, kind);
-      const clients = namedPortsOf(options, kind, shape);
       const byFlag = {
         [options.ports ? '--ports' : '--port']: clients,
         '--proxy-port': options.proxyPort ? [options.proxyPort] : [],

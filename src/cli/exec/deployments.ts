@@ -1,6 +1,7 @@
 /** Starts the deployments of `sextet exec` in this process. */
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
+import { primaryCountOf } from '../../deploy/spec.js';
 import type { Deployment } from '../../embed/environment.js';
 import { withWarmUp } from '../../embed/options.js';
 import { HOST } from '../../embed/ports.js';
@@ -12,6 +13,7 @@ import { until } from '../../tools/wait.js';
 import type { Terminal } from '../terminal.js';
 import { type Listener, logFileOf, logListener } from './log.js';
 import type { Plan } from './plans.js';
+import { isPortInUse } from '../../deploy/ports.js';
 
 /** Returns a deployment for each plan, and then the replicas of standalone servers. If one fails, closes all. */
 export async function startDeployments(
@@ -29,8 +31,8 @@ export async function startDeployments(
   const printError = (text: string): void => void (held === null ? terminal.printError(text) : held.push(text));
   const results = await Promise.allSettled(
     plans.map(async (plan) => {
-      const logFile = logFileOf(plan.options.settings);
-      const onLog = listeners.get(logFile) ?? logListener(logFile, { printError }, plan.options.explore);
+      const logFile = logFileOf(plan.settings);
+      const onLog = listeners.get(logFile) ?? logListener(logFile, { printError }, plan.explore);
       listeners.set(logFile, onLog);
       return start(sextet, plan, withWarmUp({ ...commonOptions(plan, logFile), onLog }), replicas);
     }),
@@ -46,10 +48,10 @@ export async function startDeployments(
   throw error instanceof sextet.SextetError ? startFailure(plans[failed]!, error.message) : error;
 }
 
-function startFailure({ name, options }: Plan, message: string): UserError {
-  const isInUse = message.includes('Address already in use');
+function startFailure({ name, origins }: Plan, message: string): UserError {
+  const isInUse = isPortInUse(message);
   const advice = isInUse ? '\nIf "sextet up" has the port, run "sextet down". "exec --port 0" takes free ports.' : '';
-  return new UserError(`${name ? `[${name}] ` : ''}${withOrigin(message, options.origins)}${advice}`);
+  return new UserError(`${name ? `[${name}] ` : ''}${withOrigin(message, origins)}${advice}`);
 }
 
 async function start(
@@ -58,24 +60,24 @@ async function start(
   common: api.CommonOptions,
   replicas: api.Server[],
 ): Promise<Deployment> {
-  const { kind, shape, options } = plan;
-  const ports = plan.ports.length > 0 ? plan.ports : null;
+  const { kind, shape, namedPorts } = plan;
+  const ports = namedPorts.length > 0 ? namedPorts : null;
   if (kind === 'sentinel') return sextet.startSentinel({ ...common, ...given({ ports }), replicas: shape.replicas });
-  const rest = options.restPort === null ? options.rest : { port: options.restPort };
+  const rest = plan.restPort === null ? plan.rest : { port: plan.restPort };
   if (kind === 'cluster') {
-    const proxy = options.proxyPort === null ? options.proxy : { port: options.proxyPort };
-    const size = { primaries: shape.nodes / (shape.replicas + 1), replicas: shape.replicas };
+    const proxy = plan.proxyPort === null ? plan.proxy : { port: plan.proxyPort };
+    const size = { primaries: primaryCountOf(shape), replicas: shape.replicas };
     return sextet.startCluster({
       ...common,
       ...size,
-      ...given({ ports, durability: options.durability }),
+      ...given({ ports, durability: plan.durability }),
       proxy,
       rest,
     });
   }
-  const checkCluster = options.checkCluster && {
-    accept: options.checkAccept ?? [],
-    ...given({ acceptFile: options.checkAcceptFile }),
+  const checkCluster = plan.checkCluster && {
+    accept: plan.checkAccept ?? [],
+    ...given({ acceptFile: plan.checkAcceptFile }),
   };
   const config = { ...(shape.replicas > 0 && { 'repl-diskless-sync-delay': 0 }), ...common.config };
   const primary = await sextet.startServer({ ...common, config, port: ports?.[0] ?? 0, rest, checkCluster });
@@ -101,16 +103,16 @@ export async function closeAll(deployments: readonly Deployment[]): Promise<void
   await Promise.all(deployments.map((deployment) => deployment.close()));
 }
 
-function commonOptions({ options }: Plan, logFile: string | null): api.CommonOptions {
-  const { password, tlsFiles, clock, compat, modules, rdb, settings } = options;
+function commonOptions(plan: Plan, logFile: string | null): api.CommonOptions {
+  const { password, tlsFiles, clock, compat, modules, rdb, settings } = plan;
   const config = configOf(settings);
   // CONFIG GET must return the real path, which `sextet logs` opens.
   if (logFile !== null) config.set('logfile', [inQuotes(logFile)]);
   return {
-    ...given({ password, tls: tlsFiles ?? options.tls, clock, compat, modules, rdb }),
+    ...given({ password, tls: tlsFiles ?? plan.tls, clock, compat, modules, rdb }),
     config: Object.fromEntries(config),
     control: true,
-    ...(options.noWarmUp && { warmUp: false }),
+    ...(plan.noWarmUp && { warmUp: false }),
   };
 }
 

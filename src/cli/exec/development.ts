@@ -1,4 +1,5 @@
 /** `sextet exec --dir`: runs the command with the development server of a directory. */
+import { wantsRest } from '../../deploy/spec.js';
 import { DevClient } from '../../embed/dev/client.js';
 import { SextetError } from '../../embed/error.js';
 import { withOrigin } from '../../tools/up/user-settings.js';
@@ -28,9 +29,9 @@ export async function withDevServer(
   root: string,
   run: (variables: NodeJS.ProcessEnv) => Promise<number>,
 ): Promise<number> {
-  const { dir, port, password, compat, modules, settings, restPort, tls } = plan.options;
+  const { dir, port, password, compat, modules, settings, restPort, tls } = plan;
   if (tls) throw new UsageError('--conf asks for TLS, which cannot be combined with --dir');
-  const rest = plan.options.rest || restPort !== null;
+  const rest = wantsRest(plan);
   const restVariable = ['UPSTASH_REDIS_REST_URL', 'KV_REST_API_URL'].find((name) => process.env[name]);
   const startsRest = rest && restVariable === undefined;
   if (rest && !startsRest) terminal.printError(`sextet: ${restVariable} is already set, so the command uses that URL.`);
@@ -61,7 +62,7 @@ export async function withDevServer(
       terminal.printError(`sextet: The development server also has the modules ${added.join(', ')}.`);
     return await run(execVariables([server], [plan], undefined));
   } catch (error) {
-    throw error instanceof SextetError ? new UserError(withOrigin(error.message, plan.options.origins)) : error;
+    throw error instanceof SextetError ? new UserError(withOrigin(error.message, plan.origins)) : error;
   } finally {
     await client.close();
   }

@@ -1,55 +1,38 @@
 /** Turns the options of `sextet exec`, or the tables of sextet.toml, into one plan for each deployment. */
-import type { Shape } from '../../tools/plan.js';
-import { PRIMARIES_FOR_FAILOVER } from '../../tools/plan.js';
+import { DEFAULT_CLUSTER, type Kind, KINDS } from '../../deploy/defaults.js';
+import { clusterOptionIn, type DeploymentSpec, kindOf, resolveSpec, wantsProxy, wantsRest } from '../../deploy/spec.js';
 import { exposureSettings } from '../../deploy/exposure.js';
 import { passwordIn, type Setting, valueIn, withSettings } from '../../deploy/redis-conf.js';
 import { type Origins, readUserConf, resolvedSettings, withOptionOrigins } from '../../tools/up/user-settings.js';
 import type { TlsFiles } from '../../embed/public.js';
-import { applyLike } from '../deployment/like.js';
-import {
-  checkDeployment,
-  clusterOptionIn,
-  type Kind,
-  kindOf,
-  KINDS,
-  namedPortsOf,
-  shapeOf,
-} from '../deployment/options.js';
-import { deploymentsOf, located, selectionOf } from '../deployment/selection.js';
+import { deploymentsOf, located } from '../deployment/selection.js';
 import { UsageError } from '../subcommand.js';
 import type { Terminal } from '../terminal.js';
 import type { ExecOptions } from './options.js';
+import { profileSettings } from '../../deploy/conf.js';
 
-export interface Plan {
-  /** The name in sextet.toml. */
-  readonly name: string | null;
-  readonly kind: Kind;
-  readonly shape: Shape;
-  /** Empty for free ports. */
-  readonly ports: readonly number[];
-  /** `settings` also has the directives of the other options. */
-  readonly options: ExecOptions & { readonly tlsFiles?: TlsFiles; readonly origins: Origins };
-}
+type Options = ExecOptions & { readonly tlsFiles?: TlsFiles; readonly origins: Origins };
+
+/** `name` is the one in sextet.toml. `settings` also has the directives of the options that the API lacks. */
+export type Plan = DeploymentSpec<Options> & { readonly name: string | null };
 
 /** Returns the plans in the order of `KINDS`, which is also the precedence of their variables. */
 export function plansOf(given: ExecOptions, terminal: Terminal): Plan[] {
-  if (selectionOf(given) === undefined) {
-    const kinds = kindsOf(given);
-    const options = withDirectives(given, String(kinds) !== 'sentinel', terminal);
-    return kinds.map((kind) => planOf(null, kind, partFor(kind, kinds, options)));
-  }
-  const plans = deploymentsOf(given).map((deployment) =>
+  const plans = deploymentsOf(given).flatMap((deployment) =>
     located(deployment, () => {
-      const { name, options } = deployment;
-      return planOf(name, kindOf(options) ?? 'cluster', withDirectives(options, !options.sentinel, terminal));
+      const { name } = deployment;
+      const kinds = name === null ? kindsOf(given) : [kindOf(deployment.options) ?? 'cluster'];
+      const options = withConf(deployment.options, terminal);
+      const parts = kinds.map((kind) => planOf(name, kind, name === null ? partFor(kind, kinds, options) : options));
+      if (parts[0]?.note) terminal.printError(`sextet: ${parts[0].note}`);
+      return parts;
     }),
   );
   return plans.sort((a, b) => KINDS.indexOf(a.kind) - KINDS.indexOf(b.kind));
 }
 
 function kindsOf(options: ExecOptions): Kind[] {
-  const hasProxy = options.proxy || options.proxyPort !== null;
-  const kinds = KINDS.filter((kind) => options[kind] || (kind === 'cluster' && hasProxy));
+  const kinds = KINDS.filter((kind) => options[kind] || (kind === 'cluster' && wantsProxy(options)));
   if (kinds.length > 0) return kinds;
   const needsOneServer = options.checkCluster || options.dir !== null;
   const isClusterImage = options.like?.isCluster && !needsOneServer;
@@ -60,16 +43,16 @@ function kindsOf(options: ExecOptions): Kind[] {
 }
 
 /** One command line can start several kinds. The ports and the REST endpoint then belong to the first. */
-function partFor(kind: Kind, kinds: readonly Kind[], options: Plan['options']): Plan['options'] {
+function partFor(kind: Kind, kinds: readonly Kind[], options: Options): Options {
   const isCluster = kind === 'cluster';
   const hasSize = (options.primaries ?? options.nodes ?? (kind === kinds[0] ? options.ports : null)) !== null;
   return {
     ...options,
     standalone: kind === 'standalone',
     sentinel: kind === 'sentinel',
-    ...(kind !== kinds[0] && { port: null, ports: null, rest: false, restPort: null, metricsPort: null }),
+    ...(kind !== kinds[0] && { port: null, ports: null, rest: false, restPort: null, noRest: true, metricsPort: null }),
     ...(kind === 'standalone' && kinds.length > 1 && { replicas: null }),
-    ...(isCluster && !hasSize && !options.like?.service?.isSingleShard && { primaries: PRIMARIES_FOR_FAILOVER }),
+    ...(isCluster && !hasSize && !options.like?.service?.isSingleShard && { primaries: DEFAULT_CLUSTER.primaries }),
     ...(!isCluster && kinds.includes('cluster') && NO_CLUSTER),
   };
 }
@@ -79,11 +62,10 @@ const NO_CLUSTER = {
   ...{ proxy: false, proxyPort: null, publicHost: null, announce: [] },
 };
 
-function planOf(name: string | null, kind: Kind, options: Plan['options']): Plan {
-  checkDeployment(options);
-  const shape = shapeOf(options, kind);
-  const hasProxy =
-    kind === 'cluster' && (options.proxy || options.rest || (options.proxyPort ?? options.restPort) !== null);
+function planOf(name: string | null, kind: Kind, options: Options): Plan {
+  const spec = resolveSpec(options, kind);
+  const { shape } = spec;
+  const hasProxy = kind === 'cluster' && (wantsProxy(spec) || wantsRest(spec));
   const refuse = (what: string): never => {
     throw new UsageError(`${what} works only with "sextet up"`);
   };
@@ -97,17 +79,12 @@ function planOf(name: string | null, kind: Kind, options: Plan['options']): Plan
   if (kind === 'standalone' && shape.replicas > 0 && options.clock === 'manual')
     throw new UsageError('--replicas with --clock manual needs --cluster or --sentinel');
   const metrics: Setting[] = options.metricsPort === null ? [] : [['metrics-port', String(options.metricsPort)]];
-  const settings = [...exposureSettings(options), ...metrics, ...options.settings];
-  return { name, kind, shape, ports: namedPortsOf(options, kind, shape), options: { ...options, settings } };
-}
-
-function withDirectives(given: ExecOptions, allowsRest: boolean, terminal: Terminal): Plan['options'] {
-  const { likeSettings = [], ...options } = applyLike(withConf(given, terminal), allowsRest && !given.noRest, terminal);
-  return { ...options, settings: [...likeSettings, ...options.settings] };
+  const imitation = profileSettings({ ...spec, compat: null, modules: [] });
+  return { ...spec, name, settings: [...exposureSettings(spec), ...metrics, ...imitation, ...spec.settings] };
 }
 
 /** Adds the directives of the user's redis.conf that no option replaces. */
-function withConf(options: ExecOptions, terminal: Terminal): Plan['options'] {
+function withConf(options: ExecOptions, terminal: Terminal): Options {
   const included = options.settings.filter(([name]) => name === 'include').map(([, path]) => path);
   const file = readUserConf([...(options.conf === null ? [] : [options.conf]), ...included]);
   for (const note of file.notes) terminal.printError(`sextet: ${note}`);

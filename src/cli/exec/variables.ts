@@ -1,4 +1,5 @@
 /** The environment of the command that `sextet exec` runs. */
+import { wantsProxy } from '../../deploy/spec.js';
 import type { DevServer } from '../../embed/dev/client.js';
 import { addressVariables, type Deployment, environmentOf, urlOf, VARIABLES } from '../../embed/environment.js';
 import type { Plan } from './plans.js';
@@ -11,10 +12,9 @@ export function execVariables(
 ): NodeJS.ProcessEnv {
   const deployments = started.slice(0, plans.length);
   const [first] = deployments;
-  const { cluster, proxy: hasProxy, proxyPort } = plans[0]!.options;
+  const plan = plans[0]!;
   // A command that asks only for the proxy has a client without cluster support.
-  const proxy =
-    first !== undefined && 'proxy' in first && !cluster && (hasProxy || proxyPort !== null) ? first.proxy : undefined;
+  const proxy = first !== undefined && 'proxy' in first && !plan.cluster && wantsProxy(plan) ? first.proxy : undefined;
   return {
     ...Object.fromEntries(VARIABLES.map((name) => [name, undefined])),
     // Every deployment sets REDIS_URL, and the first one wins.

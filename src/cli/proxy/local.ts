@@ -7,14 +7,14 @@ import { existsSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { isMissing, removeDurably, writeFilesSync } from '../../tools/durable-files.js';
 import { byteString } from '../../base/text.js';
-import { defaultSettings, SETTINGS } from '../../proxy/settings.js';
+import { defaultSettings } from '../../proxy/settings.js';
 import { isPortFree } from '../../server/net/port-probe.js';
 import { loadConfigFile, type ProxyConfig } from '../../server/proxy/config-file.js';
 import { spawnProxy } from '../../server/proxy/main.js';
 import type { ClusterDescription, ClusterDirectory } from '../../tools/up/cluster-directory.js';
 import { recordHomePort } from '../../tools/up/home-ports.js';
 import { isAlive } from '../../tools/up/launch.js';
-import { LOCALHOST, startAnywhere } from '../../deploy/ports.js';
+import { candidatesFor, findPort, LOCALHOST, upwardsFrom } from '../../deploy/ports.js';
 import { inQuotes, passwordIn, valueIn } from '../../deploy/redis-conf.js';
 import { membersThatLeft } from '../../tools/up/recovery/nodes-conf.js';
 import { restLines } from '../../deploy/rest-endpoint.js';
@@ -22,24 +22,21 @@ import { UserError, withFile } from '../../tools/user-error.js';
 import { until } from '../../tools/wait.js';
 import { hasRest, localRestOf } from '../cluster/local-rest.js';
 import { PORT_RANGE } from '../common-options.js';
-import { flagOption, integerOption } from '../subcommand.js';
+import { flagOption, integerOption, type ParsedOptions } from '../subcommand.js';
 import type { Terminal } from '../terminal.js';
+import { DEFAULT_PORTS } from '../../deploy/defaults.js';
+import { wantsProxy } from '../../deploy/spec.js';
 
 export const PROXY_OPTIONS = {
   proxy: flagOption('--proxy', 'also run a proxy, for clients without cluster support'),
   proxyPort: integerOption('--proxy-port <port>', 'port of the proxy, which implies --proxy; 0 picks a free one', {
     ...PORT_RANGE,
-    defaultText: `for up, ${SETTINGS.port.initial}`,
+    defaultText: `for up, ${DEFAULT_PORTS.proxy}`,
   }),
   noProxy: flagOption('--no-proxy', 'run no proxy, despite an earlier --proxy'),
 };
 
-export interface LocalProxyOptions {
-  readonly proxy: boolean;
-  readonly proxyPort: number | null;
-  readonly noProxy: boolean;
-  readonly detach: boolean;
-}
+export type LocalProxyOptions = ParsedOptions<typeof PROXY_OPTIONS> & { readonly detach: boolean };
 
 /** `status --json` prints this object unchanged. */
 export interface LocalProxy {
@@ -55,10 +52,6 @@ const HEADER = '# Written by "sextet up" at each start, until "sextet up --no-pr
 const PID_FILE = 'proxy.pid';
 const STOP_TIMEOUT_MS = 5000;
 const START_ATTEMPTS = 3;
-
-export function wantsProxy({ proxy, proxyPort }: LocalProxyOptions): boolean {
-  return proxy || proxyPort !== null;
-}
 
 /** Returns the proxy of a cluster directory, or null if it has none. */
 export async function localProxyOf(dir: ClusterDirectory): Promise<LocalProxy | null> {
@@ -135,15 +128,12 @@ async function ensureRunning(
 /** Like a node, the proxy takes the next free port for one run if its own is in use, unless it was named. */
 async function choosePort(wanted: number | null, previous: LocalProxy | null, restPort?: number): Promise<number> {
   if (previous?.running && (!wanted || wanted === previous.port)) return previous.port;
-  const mayMove = wanted === 0 || (wanted === null && previous !== null);
-  let port = wanted === 0 ? startAnywhere(Math.random()) : (wanted ?? previous?.port ?? SETTINGS.port.initial);
-  for (; port === restPort || !(await isPortFree(port)); port++) {
-    if (!mayMove || port === PORT_RANGE.max)
-      throw new UserError(
-        `Cannot start the proxy. Port ${port} is not available. Use --proxy-port to pick another port.`,
-      );
-  }
-  return port;
+  const candidates = candidatesFor(wanted, previous ? upwardsFrom(previous.port) : [DEFAULT_PORTS.proxy]);
+  const port = await findPort(candidates, restPort);
+  if (port !== null) return port;
+  throw new UserError(
+    `Cannot start the proxy. Port ${candidates[0]} is not available. Use --proxy-port to pick another port.`,
+  );
 }
 
 /** Returns the reason if the proxy did not start. */

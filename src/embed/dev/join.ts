@@ -1,12 +1,12 @@
 /** The user's side of protocol.ts: joins the development server of a directory, and starts one if there is none. */
 import type { Socket } from 'node:net';
+import { isPortInUse } from '../../deploy/ports.js';
 import { Connection } from '../../tools/net/connection.js';
 import { connectToHolder } from '../../tools/running/named-lock.js';
 import { hasService } from '../../deploy/redis-conf.js';
 import { until, within } from '../../tools/wait.js';
 import { SextetError } from '../error.js';
 import { HOST } from '../ports.js';
-import { isPortInUse } from '../server.js';
 import { invalidOption } from '../validate.js';
 import { FILES, prepareDirectory, readSettings } from './directory.js';
 import { type Launch, launchServer } from './launch.js';

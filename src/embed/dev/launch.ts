@@ -1,10 +1,8 @@
-/** Starts the process of a development server, and explains why a start has failed. */
-import { spawn } from 'node:child_process';
-import { closeSync, fstatSync, openSync, readFileSync, statSync, truncateSync } from 'node:fs';
+import { appendFileSync, statSync, truncateSync } from 'node:fs';
 import Module from 'node:module';
 import { join } from 'node:path';
 import { asFileError } from '../../server/file-error.js';
-import { LOG_TAIL_LINES } from '../../tools/up/launch.js';
+import { LOG_TAIL_LINES, spawnServer } from '../../deploy/spawn.js';
 import { SextetError } from '../error.js';
 import { FILES } from './directory.js';
 import { REQUEST_VARIABLE, type StartRequest } from './protocol.js';
@@ -22,27 +20,21 @@ export interface Launch {
 
 /** `root` is the directory of the sextet package. */
 export function launchServer(root: string, request: StartRequest): Launch {
-  const logPath = join(request.dir, FILES.log);
-  const log = openLog(logPath);
-  const logStart = fstatSync(log).size;
-  const child = spawn(process.execPath, [...plugAndPlayFlags(root), join(root, 'lib', 'dev-server.cjs')], {
-    cwd: request.dir,
-    // The application's NODE_OPTIONS may open a debugger, or preload the module that starts this server.
-    env: { ...process.env, NODE_OPTIONS: undefined, [REQUEST_VARIABLE]: JSON.stringify(request) },
-    stdio: ['pipe', log, log],
-    detached: true,
-    windowsHide: true,
-  });
-  closeSync(log);
-  const launch: Launch = { isRunning: true, failure: null, detach: () => void child.stdin?.destroy() };
+  const log = prepareLog(join(request.dir, FILES.log));
+  const command = { program: process.execPath, args: [...plugAndPlayFlags(root), join(root, 'lib', 'dev-server.cjs')] };
+  // The application's NODE_OPTIONS may open a debugger, or preload the module that starts this server.
+  const variables = { NODE_OPTIONS: undefined, [REQUEST_VARIABLE]: JSON.stringify(request) };
+  const server = spawnServer(command, request.dir, log, variables);
+  const launch: Launch = { isRunning: true, failure: null, detach: server.detach };
   const fail = (reason: string): void => {
     launch.failure = new SextetError('START_FAILED', `Cannot start a development server in ${request.dir}:\n${reason}`);
   };
-  child.once('error', (error) => fail(error.message));
-  child.once('exit', (code) => {
-    launch.isRunning = false;
-    if (code !== 0) fail(logTail(logPath, logStart));
-  });
+  server.ended
+    .then(({ code }) => {
+      launch.isRunning = false;
+      if (code !== 0) fail(server.logTail(LOG_TAIL_LINES));
+    })
+    .catch((error: Error) => fail(error.message));
   return launch;
 }
 
@@ -57,19 +49,13 @@ export function plugAndPlayFlags(root: string): string[] {
   return api ? ['--require', api.resolveRequest('pnpapi', null)] : [];
 }
 
-function openLog(path: string): number {
+/** Creates the log, which only its owner may read. Returns `path`. */
+function prepareLog(path: string): string {
   try {
     if ((statSync(path, { throwIfNoEntry: false })?.size ?? 0) > MAX_LOG_BYTES) truncateSync(path);
-    return openSync(path, 'a', 0o600);
+    appendFileSync(path, '', { mode: 0o600 });
+    return path;
   } catch (error) {
     throw new SextetError('START_FAILED', `Cannot write ${path}: ${asFileError(error).message}`);
-  }
-}
-
-function logTail(path: string, start: number): string {
-  try {
-    return readFileSync(path).subarray(start).toString().trim().split('\n').slice(-LOG_TAIL_LINES).join('\n');
-  } catch (error) {
-    return `Cannot read ${path}: ${asFileError(error).message}`;
   }
 }

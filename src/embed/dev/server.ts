@@ -7,12 +7,12 @@ import { statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { writeFilesSync } from '../../tools/durable-files.js';
 import { takeLock } from '../../server/lock/file-lock.js';
-import { freePortsAmong, isPortFree } from '../../server/net/port-probe.js';
+import { freePortsAmong } from '../../server/net/port-probe.js';
 import { createRestEndpoint } from '../../deploy/rest-endpoint.js';
 import { claimDirectory } from '../../tools/running/directory-claim.js';
 import { acquireLock } from '../../tools/running/named-lock.js';
 import { until } from '../../tools/wait.js';
-import { freePorts } from '../ports.js';
+import { anywhereFrom, findPort } from '../../deploy/ports.js';
 import { FILES, readSettings, type StoredSettings } from './directory.js';
 import { lockNameOf, REQUEST_VARIABLE, type StartRequest } from './protocol.js';
 import { allLinesOf, type Settings } from './settings.js';
@@ -71,9 +71,10 @@ async function completed(wanted: Settings, dir: string): Promise<StoredSettings>
 
 /** A new port is derived from `name`, so that a GUI's saved connection also works after the directory was deleted. */
 async function choosePort(name: string, previous: number | undefined, reserved = 0): Promise<number> {
-  if (previous !== undefined && previous !== reserved && (await isPortFree(previous))) return previous;
   const fraction = createHash('sha256').update(name).digest().readUInt32BE() / 2 ** 32;
-  return (await freePorts(1, () => fraction, [reserved]))[0]!;
+  const port = await findPort([...(previous === undefined ? [] : [previous]), ...anywhereFrom(fraction)], reserved);
+  if (port === null) throw new Error('Cannot find a free port');
+  return port;
 }
 
 /** Nobody could join the server without its settings file. Its users start a new one. */

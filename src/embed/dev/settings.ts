@@ -5,6 +5,8 @@ import { affectsReplies, COMMON_RULES, checkStartOptions, configLines, PORT, RES
 import { HOST } from '../ports.js';
 import type { DevOptions } from '../public-dev.js';
 import { BOOLEAN, invalidOption, type Rules, TEXT } from '../validate.js';
+import { defaultDirectives } from '../../deploy/defaults.js';
+import { linesOf } from '../../deploy/redis-conf.js';
 
 export interface Settings {
   /** 0 stands for any port. A running server has its actual port here. */
@@ -28,9 +30,6 @@ const RULES: Rules<DevOptions> = {
   rest: REST,
   allowInProduction: BOOLEAN,
 };
-
-/** `always` would cost each write 5 to 20 ms on macOS. `runServer` makes `everysec` survive a killed process. */
-const DEFAULT_LINES = ['compat redis-7.0', `bind ${HOST}`, 'save ""', 'appendonly yes', 'appendfsync everysec'];
 
 const REST_DIRECTIVES = ['rest-port', 'rest-token', 'rest-readonly-token'].map((name) => [name, 'rest'] as const);
 
@@ -78,7 +77,7 @@ export function modulesOf({ lines }: Settings): LoadableModuleName[] {
 /** Returns the server's whole redis.conf. */
 export function allLinesOf({ port, lines, rest = {} }: Settings): string[] {
   const given = lines.map(directiveOf);
-  const defaults = DEFAULT_LINES.filter((line) => !given.includes(directiveOf(line)));
+  const defaults = linesOf(defaultDirectives('dev', 'standalone')).filter((line) => !given.includes(directiveOf(line)));
   return [`port ${port}`, ...defaults, ...restLines(rest), ...lines];
 }
 

@@ -9,7 +9,7 @@ import type { RealHost } from '../../server/real-host.js';
 import type { SlotRange } from '../../slots/slot-set.js';
 import type { Transport, TransportEvents } from '../../tools/net/client-host.js';
 import { TestCluster } from '../cluster.js';
-import { clusterLines, type TestClusterNode } from '../cluster-node.js';
+import type { TestClusterNode } from '../cluster-node.js';
 import type { CommandArgs } from '../connection.js';
 import { nodeOptionsOf } from '../options.js';
 import type {
@@ -34,7 +34,7 @@ const NODE_TIMEOUT_MS = 15_000;
 const GROUP = rule('an array of nodes', Array.isArray);
 
 export class EmbeddedNode extends EmbeddedServer implements TestClusterNode {
-  protected override readonly isClusterNode = true;
+  protected override readonly kind = 'cluster';
   group = 0;
   /** The nodes that `cut` has made unreachable from this node, even if they are in the same partition. */
   readonly cutFrom = new Set<ClusterNode>();
@@ -52,7 +52,7 @@ export class EmbeddedNode extends EmbeddedServer implements TestClusterNode {
   }
 
   protected override get extraConfig(): readonly string[] {
-    return clusterLines(this);
+    return [`cluster-port ${this.busPort}`];
   }
 
   writeNodesConf(nodesConf: string): void {

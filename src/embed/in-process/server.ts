@@ -113,7 +113,7 @@ export class EmbeddedServer extends TestServer<InProcessInstance> {
   }
 
   protected override copyInputFiles(): void {
-    for (const [path, contents] of filesForMemory(this.options, { withData: !this.isClusterNode }))
+    for (const [path, contents] of filesForMemory(this.options, { withData: this.kind !== 'cluster' }))
       this.files.write(path, contents);
     super.copyInputFiles();
   }

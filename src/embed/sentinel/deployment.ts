@@ -1,6 +1,7 @@
 /** A primary, its replicas and their sentinels inside the test process, on one virtual clock. */
 import type { InspectOptions } from 'node:util';
 import { randomBytes } from 'node:crypto';
+import { isPortInUse } from '../../deploy/ports.js';
 import { nextElectionAt } from '../../sentinel/failover/failover.js';
 import { healthOf } from '../../sentinel/down.js';
 import { currentAddress, isConnected, type Primary } from '../../sentinel/model.js';
@@ -17,12 +18,13 @@ import { VirtualClock } from '../in-process/virtual-clock.js';
 import { commonOptionsOf, listenerLines, WAIT_RULES } from '../options.js';
 import { freePorts, HOST, requireUnshared } from '../ports.js';
 import type * as api from '../public.js';
-import { type AdvancedTime, isPortInUse } from '../server.js';
+import type { AdvancedTime } from '../server.js';
 import { Snapshots } from '../snapshots.js';
 import { checkArgument, checkOptions, DURATION, FUNCTION, rule } from '../validate.js';
-import { DEFAULTS, sentinelLines } from './options.js';
+import { sentinelConfigOf } from './options.js';
 import { EmbeddedSentinel } from './process.js';
 import { captureGroup, type GroupSnapshot, restoreGroup } from './snapshot.js';
+import { SENTINEL } from '../../deploy/defaults.js';
 
 /** The largest step of the clock. It equals a sentinel's longest tick, so no reply seems late. */
 const STEP_MS = 100;
@@ -38,6 +40,7 @@ const GROUP = rule('an array of servers and sentinels', Array.isArray);
 type Member = MonitoredServer | EmbeddedSentinel;
 
 class MonitoredServer extends EmbeddedServer {
+  protected override readonly kind = 'sentinel';
   /** The role until a sentinel has changed it. */
   initialPrimaryPort: number | null = null;
 
@@ -45,8 +48,7 @@ class MonitoredServer extends EmbeddedServer {
   protected override get extraConfig(): readonly string[] {
     const saved = this.files.read('/redis.conf');
     const initial = this.initialPrimaryPort === null ? '' : `replicaof ${HOST} ${this.initialPrimaryPort}`;
-    const role = /^replicaof .*/m.exec(saved === null ? initial : Buffer.from(saved).toString()) ?? [];
-    return ['repl-diskless-sync-delay 0', ...role];
+    return /^replicaof .*/m.exec(saved === null ? initial : Buffer.from(saved).toString()) ?? [];
   }
 
   /** Sentinels are clients, so they see a server in an outage as down. */
@@ -83,8 +85,8 @@ export class EmbeddedDeployment implements api.SentinelDeployment {
     private readonly realHost: RealHost,
     private readonly options: api.SentinelOptions,
   ) {
-    this.name = options.name ?? DEFAULTS.name;
-    const { downAfterMs = DEFAULTS.downAfterMs } = options;
+    this.name = options.name ?? SENTINEL.name;
+    const { downAfterMs = SENTINEL.downAfterMs } = options;
     this.timeoutMs = SETTLE_TIMEOUT_MS + downAfterMs;
     // The longest period of Sentinel: a replica is not promoted after ten times `downAfterMs` without its primary.
     this.clock = new VirtualClock(STEP_MS, options.clock, this.timeoutMs + downAfterMs * 10);
@@ -107,7 +109,7 @@ export class EmbeddedDeployment implements api.SentinelDeployment {
 
   private async startMembers(): Promise<void> {
     const { options, realHost } = this;
-    const { replicas = DEFAULTS.replicas, sentinels = DEFAULTS.sentinels } = options;
+    const { replicas = SENTINEL.replicas, sentinels = SENTINEL.sentinels } = options;
     await requireUnshared(options.ports ?? []);
     const ports = options.ports?.slice() ?? (await freePorts(1 + replicas + sentinels, () => realHost.random()));
     const layout = {
@@ -122,8 +124,11 @@ export class EmbeddedDeployment implements api.SentinelDeployment {
     }
     this.certificates = options.tls ? acquireCertificates(options.tls) : null;
     const { compat } = commonOptionsOf(options);
-    for (const { port, id } of layout.sentinels) {
-      const lines = [...listenerLines(port, this.certificates?.files ?? null), ...sentinelLines(options, layout, id)];
+    for (const { port } of layout.sentinels) {
+      const lines = [
+        ...listenerLines(port, this.certificates?.files ?? null),
+        ...sentinelConfigOf(options, layout, port),
+      ];
       if (compat !== undefined) lines.unshift(`compat ${compat}`);
       this.sentinels.push(new EmbeddedSentinel(this.contextOf(port), port, lines, options.onLog));
     }

@@ -1,6 +1,7 @@
 /** A sentinel inside the test process. Its file is in memory and survives restarts. */
 import type { InspectOptions } from 'node:util';
 import type { Server as Listener, Socket } from 'node:net';
+import { isPortInUse } from '../../deploy/ports.js';
 import { displayText } from '../../base/text.js';
 import { inMemoryEnv } from '../../node/config/env.js';
 import { parseSentinelCommandLine } from '../../node/sentinel/config-file.js';
@@ -20,7 +21,6 @@ import { EmbeddedHost, type NodeContext } from '../in-process/host.js';
 import { MemoryFiles } from '../in-process/memory-files.js';
 import { HOST } from '../ports.js';
 import type { CommonOptions, Reply, SentinelProcess } from '../public.js';
-import { isPortInUse } from '../server.js';
 
 const CONFIG_PATH = '/sentinel.conf';
 const MAX_ATTEMPTS = 5;

@@ -2,19 +2,19 @@
  * A cluster whose nodes run in child processes. Their state is polled, so synchronous accessors such as `role` and
  * `primaryOf` return the result of the latest poll.
  */
+import type { ServerCommand } from '../../deploy/spawn.js';
 import type { Timer } from '../../base/host.js';
 import type { NodeLine } from '../../client/cluster-nodes.js';
 import { fieldOf, type Fields, parseInfo } from '../../client/info.js';
 import { unlistedReplicasIn } from '../../client/listed-replicas.js';
 import { realInterval, realMonotonicMs } from '../../server/real-timers.js';
 import { REAL_HOST, type Transport, type TransportEvents } from '../../tools/net/client-host.js';
-import type { ServerCommand } from '../../tools/up/launch.js';
 import { formatRanges } from '../../tools/plan.js';
 import { parseView, type View } from '../../tools/topology.js';
 import { pause, within } from '../../tools/wait.js';
 import type { SlotRange } from '../../slots/slot-set.js';
 import { TestCluster } from '../cluster.js';
-import { clusterLines, type TestClusterNode } from '../cluster-node.js';
+import type { TestClusterNode } from '../cluster-node.js';
 import { executeAll } from '../connection.js';
 import { nodeOptionsOf } from '../options.js';
 import type { ClusterOptions, NodeState, ServerOptions } from '../public.js';
@@ -25,7 +25,7 @@ const POLL_COMMANDS = [['CLUSTER', 'NODES'], ['CLUSTER', 'INFO'], ['INFO'], ['CL
 const PAUSE_CHECK_MS = 100;
 
 class ProcessNode extends ProcessServer implements TestClusterNode {
-  protected override readonly isClusterNode = true;
+  protected override readonly kind = 'cluster';
   busPort = 0;
   /** True while a poll is in progress. */
   isPolling = false;
@@ -44,7 +44,7 @@ class ProcessNode extends ProcessServer implements TestClusterNode {
   }
 
   protected override get extraConfig(): readonly string[] {
-    return clusterLines(this);
+    return [`cluster-port ${this.busPort}`];
   }
 
   writeNodesConf(nodesConf: string): void {

@@ -2,8 +2,9 @@
 import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { basename, dirname, join } from 'node:path';
+import type { ServerCommand } from '../../deploy/spawn.js';
 import { ClusterDirectory } from '../../tools/up/cluster-directory.js';
-import { type ServerCommand, startNode } from '../../tools/up/launch.js';
+import { startNode } from '../../tools/up/launch.js';
 import { hasService, passwordIn } from '../../deploy/redis-conf.js';
 import { tlsOf } from '../../tools/tls/secure.js';
 import type { ServerOptions } from '../public.js';

@@ -2,7 +2,7 @@
  * Implements `startServer` and `startCluster` for `isolation: 'process'`. Few tests need this mode, so it is bundled in
  * dist/cli.cjs rather than in dist/server.cjs, which every test loads.
  */
-import { serverCommand } from '../../tools/up/launch.js';
+import { serverCommand } from '../../deploy/spawn.js';
 import { withCallerStack } from '../error.js';
 import { checkClusterOptions, checkServerOptions } from '../options.js';
 import type * as api from '../public.js';

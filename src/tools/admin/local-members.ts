@@ -1,6 +1,7 @@
 /** Adds a node to the data directory of a running local cluster, or removes one. */
+import type { ServerCommand } from '../../deploy/spawn.js';
 import type { ClusterDescription, ClusterDirectory, Member } from '../up/cluster-directory.js';
-import { type ServerCommand, shutDown, stopNode } from '../up/launch.js';
+import { shutDown, stopNode } from '../up/launch.js';
 import type { Progress } from '../up/manager.js';
 import { onHomePorts, withHomePorts } from '../up/home-ports.js';
 import { choosePorts, LOCALHOST } from '../../deploy/ports.js';

@@ -1,16 +1,14 @@
-/** Runs a sextet server in a temporary directory, on a loopback port with a random password. */
-import { spawn } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
-import { once } from 'node:events';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { type AddressInfo, createServer } from 'node:net';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { basename, dirname, join } from 'node:path';
 import { MODULE_NAMES, moduleFile } from '../../base/modules.js';
-import { LENT, NODE_VARIABLE } from '../../server/start/launcher-protocol.js';
-import { LOCALHOST } from '../../deploy/ports.js';
+import { anywhereFrom, findPort, LOCALHOST } from '../../deploy/ports.js';
 import { UserError, withFile } from '../user-error.js';
 import type { Location } from '../net/deployment.js';
+import { LOG_TAIL_LINES, serverCommand } from '../../deploy/spawn.js';
+import { ClusterDirectory } from '../up/cluster-directory.js';
+import { killNode, type NodeProcess, startNode, StartupError, whenReady } from '../up/launch.js';
 
 const DATABASES = 1024;
 
@@ -23,22 +21,19 @@ export async function withTemporaryServer<T>(
   const directory = withFile(tmpdir(), () => mkdtempSync(join(tmpdir(), 'sextet-copy-')));
   try {
     addAof?.(directory);
-    const [port, password] = [await freePort(), randomBytes(16).toString('hex')];
+    const port = await findPort(anywhereFrom(Math.random()));
+    if (port === null) throw new UserError('Cannot find a free port for a temporary server');
+    const password = randomBytes(16).toString('hex');
     withFile(directory, () => writeFileSync(join(directory, 'redis.conf'), configOf(port, password)));
-    const server = spawn(process.execPath, [join(root, 'bin', 'sextet-server.js'), 'redis.conf'], {
-      cwd: directory,
-      env: { ...process.env, [NODE_VARIABLE]: directory },
-      windowsHide: true,
-    });
-    const exited = once(server, 'close');
-    server.stdin.on('error', () => {}).write(LENT); // the server then cleans up even if this process is killed
+    const member = { name: basename(directory), port };
+    const server = startNode(new ClusterDirectory(dirname(directory)), member, serverCommand(root, {}));
+    server.lend(); // the server then cleans up even if this process is killed
     try {
-      await loaded(server, exited);
+      (await whenReady(server, { password, tls: null }).catch((error) => failed(server, error))).close();
       const credentials = { user: null, password, tls: null };
       return await use({ addresses: [{ host: LOCALHOST, port }], credentials, sentinel: null });
     } finally {
-      server.kill('SIGKILL');
-      await exited;
+      if (server.exitStatus() === null) await killNode(server.pid);
     }
   } finally {
     rmSync(directory, { recursive: true, force: true, maxRetries: 5 });
@@ -55,30 +50,11 @@ function configOf(port: number, password: string): string {
   ].join('\n');
 }
 
-function loaded(server: ReturnType<typeof spawn>, exited: Promise<unknown>): Promise<void> {
-  return new Promise((resolve, reject) => {
-    let log = '';
-    const read = (chunk: Buffer): void => {
-      log = (log + chunk.toString()).slice(-10_000);
-      if (log.includes('Ready to accept connections')) resolve();
-    };
-    server.stdout?.on('data', read);
-    server.stderr?.on('data', read);
-    const lastLines = (): string =>
-      log
-        .trim()
-        .split('\n')
-        .filter((line) => line.includes(' # '))
-        .slice(-2)
-        .join('\n');
-    exited.then(() => reject(new UserError(`A temporary server did not start:\n${lastLines()}`)), reject);
-  });
-}
-
-async function freePort(): Promise<number> {
-  const listener = createServer().listen(0, LOCALHOST);
-  await once(listener, 'listening');
-  const { port } = listener.address() as AddressInfo;
-  await once(listener.close(), 'close');
-  return port;
+function failed(server: NodeProcess, error: unknown): never {
+  if (!(error instanceof StartupError)) throw error;
+  const warnings = server
+    .logTail(LOG_TAIL_LINES)
+    .split('\n')
+    .filter((line) => line.includes(' # '));
+  throw new UserError(`A temporary server did not start:\n${warnings.slice(-2).join('\n')}`);
 }

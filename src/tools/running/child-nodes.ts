@@ -2,9 +2,10 @@
  * The node processes that this launcher started. Unless detached, they exit with the launcher even if it is killed,
  * because the OS then closes their stdin pipe (`src/server/start/launcher.ts`).
  */
+import type { ServerCommand } from '../../deploy/spawn.js';
 import type { Login } from '../net/connection.js';
 import type { ClusterDirectory, Member } from '../up/cluster-directory.js';
-import { isAlive, type NodeProcess, type ServerCommand, sendSignal, startNode } from '../up/launch.js';
+import { isAlive, type NodeProcess, sendSignal, startNode } from '../up/launch.js';
 import type { Progress } from '../up/manager.js';
 import { workingDirectoryOf } from './processes.js';
 import { stopMember } from './stop.js';

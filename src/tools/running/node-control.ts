@@ -1,7 +1,8 @@
 /** Stops, kills, starts, pauses and resumes single nodes of `sextet up`, and waits for the effect. */
+import type { ServerCommand } from '../../deploy/spawn.js';
 import { completeDetached } from '../up/cluster.js';
 import type { ClusterDescription, ClusterDirectory, Member } from '../up/cluster-directory.js';
-import { killNode, type ServerCommand } from '../up/launch.js';
+import { killNode } from '../up/launch.js';
 import type { Progress } from '../up/manager.js';
 import { orNull, UserError } from '../user-error.js';
 import { askLauncher } from './directory-claim.js';

@@ -1,7 +1,7 @@
 /** Starts the stopped nodes of a running cluster, either directly or through the `sextet up` that owns it. */
+import type { ServerCommand } from '../../deploy/spawn.js';
 import { completeDetached, connectAndForm } from '../up/cluster.js';
 import type { ClusterDirectory } from '../up/cluster-directory.js';
-import type { ServerCommand } from '../up/launch.js';
 import type { Progress } from '../up/manager.js';
 import { orNull, UserError } from '../user-error.js';
 import { pause } from '../wait.js';

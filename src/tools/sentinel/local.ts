@@ -5,14 +5,13 @@ import type { ClusterDescription, ClusterDirectory, Member } from '../up/cluster
 import type { Connection } from '../net/connection.js';
 import type { Progress } from '../up/manager.js';
 import { LOCALHOST } from '../../deploy/ports.js';
-import { inQuotes, passwordIn, type Setting, withSettings } from '../../deploy/redis-conf.js';
+import { defaultOf, inQuotes, linesOf, passwordIn, type Setting, withSettings } from '../../deploy/redis-conf.js';
 import { until } from '../wait.js';
 import { hasFlag, isStrayPrimary, readViews } from './inspect.js';
+import { sentinelLines } from '../../deploy/conf.js';
+import { SENTINEL } from '../../deploy/defaults.js';
 
-export const PRIMARY_NAME = 'mymaster';
-export const DEFAULT_REPLICAS = 2;
-export const SENTINEL_COUNT = 3;
-export const DEFAULT_SENTINEL_PORT = 26_379;
+export const PRIMARY_NAME = SENTINEL.name;
 const POLLING = { everyMs: 15, atMostMs: 60_000 };
 
 /** The directives given to `sextet up` that also apply to sentinels. */
@@ -63,19 +62,12 @@ export function sentinelConfig(
   return { config: lines.join('\n') + login, settings };
 }
 
-/** The file lists all instances, because discovering them would delay the start by up to ten seconds. */
-function newConfig(member: Member, description: ClusterDescription, primary: Member | undefined): string {
-  const replicas = serversOf(description).filter((server) => server !== primary);
-  const peers = sentinelsOf(description).filter(({ name }) => name !== member.name);
-  const lines = [
-    `myid ${member.id}`,
-    `monitor ${PRIMARY_NAME} ${LOCALHOST} ${primary?.port} 2`,
-    `down-after-milliseconds ${PRIMARY_NAME} 5000`, // as in the Redis tutorial
-    `failover-timeout ${PRIMARY_NAME} 60000`,
-    ...replicas.map(({ port }) => `known-replica ${PRIMARY_NAME} ${LOCALHOST} ${port}`),
-    ...peers.map(({ port, id }) => `known-sentinel ${PRIMARY_NAME} ${LOCALHOST} ${port} ${id}`),
-  ];
-  return `${GENERATED_HEADER}\nport ${member.port}\nbind 127.0.0.1 -::1\n${lines.map((line) => `sentinel ${line}\n`).join('')}`;
+function newConfig({ port }: Member, description: ClusterDescription, primary: Member | undefined): string {
+  const servers = [...new Set([primary ?? [], serversOf(description)].flat().map((server) => server.port))];
+  const group = { servers, sentinels: sentinelsOf(description), failoverTimeoutMs: SENTINEL.failoverTimeoutMs.up };
+  return [GENERATED_HEADER, `port ${port}`, ...linesOf([defaultOf('bind')]), ...sentinelLines(group, port), ''].join(
+    '\n',
+  );
 }
 
 function withNewPorts(config: string, previous: ClusterDescription | null, { members }: ClusterDescription): string {

@@ -15,6 +15,7 @@ import { hasService, defaultOf, isSecure, type Setting, valueIn } from '../../de
 import { withFile } from '../user-error.js';
 import { certify, makeAuthority } from './certificates.js';
 import { HOST_NAME, NAMED_NODES } from '../../deploy/host-name.js';
+import { tlsSettings } from '../../deploy/conf.js';
 
 const DAYS = 3650;
 const MONTH_MS = 30 * 86_400_000;
@@ -26,15 +27,7 @@ const HOSTS = ['localhost', '127.0.0.1', '::1'];
  * The TLS directives for each node. Paths are relative to the node's directory, and client certificates are not
  * required.
  */
-// biome-ignore format: a table
-export const WITH_TLS: readonly Setting[] = [
-  ['tls-cert-file', '../tls/node.crt'],
-  ['tls-key-file', '../tls/node.key'],
-  ['tls-ca-cert-file', '../tls/ca.crt'],
-  ['tls-auth-clients', 'no'],
-  ['tls-replication', 'yes'],
-  ['tls-cluster', 'yes'],
-];
+export const WITH_TLS: readonly Setting[] = tlsSettings('../tls/node.crt', '../tls/node.key', '../tls/ca.crt');
 
 function authorityIn(clusterDir: string): string {
   return join(clusterDir, 'tls', 'ca.crt');

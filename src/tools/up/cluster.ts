@@ -1,26 +1,12 @@
-/**
- * Starts a local cluster of server processes from its data directory.
- *
- *    directory ─▶ ports ─▶ recovery/ ─▶ processes ─▶ connections ─▶ formCluster() ─▶ RunningCluster
- *
- * Other processes find a running cluster through `running/discovery.ts`.
- */
+import { LOG_TAIL_LINES, type ServerCommand } from '../../deploy/spawn.js';
 import { isPortFree } from '../../server/net/port-probe.js';
 import type { Login } from '../net/connection.js';
 import type { ClusterDirectory, ClusterDescription, Member } from './cluster-directory.js';
-import {
-  LOG_TAIL_LINES,
-  StartupError,
-  type NodeProcess,
-  PortInUseError,
-  type ServerCommand,
-  whenReady,
-} from './launch.js';
+import { StartupError, type NodeProcess, PortInUseError, whenReady } from './launch.js';
 import { exposedHosts } from '../../deploy/exposure.js';
 import { formCluster, type ManagedNode, type Progress, type StartOutcome } from './manager.js';
 import { type Layout, type PortOptions, reservePorts } from './port-plan.js';
 import { busPortOf, takenOf } from '../../deploy/ports.js';
-import { primaryCountOf, type Shape } from '../plan.js';
 import { describePortOwner } from './port-owner.js';
 import { isSecure, type Setting, withSettings } from '../../deploy/redis-conf.js';
 import { finishAofSwitch, recoverData } from './recovery/data.js';
@@ -31,7 +17,7 @@ import { ChildNodes } from '../running/child-nodes.js';
 import { requireUnlocked } from '../running/node-locks.js';
 import { PortClaims } from '../running/port-claims.js';
 import { openRunning, pausedNodes } from '../running/discovery.js';
-import { DEFAULT_REPLICAS, sentinelsOf, serversOf, whenMonitoring } from '../sentinel/local.js';
+import { serversOf, whenMonitoring } from '../sentinel/local.js';
 import { whenReplicating } from './standalone.js';
 import { namingSettings, provideCertificates, WITH_TLS } from '../tls/local.js';
 import type { Topology } from '../topology.js';
@@ -39,20 +25,13 @@ import { counted, orNull, UserError } from '../user-error.js';
 import { type Origins, type UserSettings, userSettingsOf, withOrigin } from './user-settings.js';
 import { until } from '../wait.js';
 
-export interface StartOptions extends PortOptions, UserSettings {
-  /** The number of nodes. If null, the number in cluster.json is used, or six for a new cluster. */
-  readonly nodes: number | null;
-  readonly replicas: number | null;
+export interface StartOptions extends Layout, PortOptions, UserSettings {
   /** The keys that sextet.toml sets, for the next start to compare with. */
   readonly fileKeys?: readonly string[] | undefined;
   /** Further directives for the first node. */
   readonly firstSettings?: readonly Setting[];
   /** Enables TLS, with certificates generated in the data directory. */
   readonly tls?: boolean;
-  /** Creates a primary and its replicas without cluster mode. */
-  readonly standalone?: boolean;
-  /** Creates a primary, its replicas and three sentinels. */
-  readonly sentinel?: boolean;
   /** The `metrics-port` of the first node. The other nodes get the following ports. */
   readonly metricsPort?: number | null;
   readonly server: ServerCommand;
@@ -75,8 +54,6 @@ export interface RunningCluster extends StartOutcome {
   /** Leaves the nodes running when this process ends. */
   detach(): void;
 }
-
-export const DEFAULT_SHAPE: Shape = { nodes: 6, replicas: 1 };
 
 /**
  * Starts the cluster stored in the data directory, or creates a new one there. The caller must ensure that no node is
@@ -131,10 +108,9 @@ async function tryStartCluster(
     dir.clearRunning();
   };
   try {
-    const shape = shapeOf(previous, options, dir);
-    const user = userSettingsOf(dir, options, shape.nodes);
+    const user = userSettingsOf(dir, options, options.nodes);
     origins = user.origins;
-    let description = await reservePorts(dir, shape, options, refused, claims, progress);
+    let description = await reservePorts(dir, options, options, refused, claims, progress);
     const { conf: _, fileKeys: before, ...rest } = description;
     const fileKeys = options.fileKeys ?? before;
     description = { ...rest, ...(user.record && { conf: user.record }), ...(fileKeys && { fileKeys }) };
@@ -324,34 +300,6 @@ function rejectedBy(signal: AbortSignal): Promise<never> {
     if (signal.aborted) stop();
     signal.addEventListener('abort', stop, { once: true });
   });
-}
-
-function standaloneShapeOf(previous: ClusterDescription | null, options: StartOptions, dir: ClusterDirectory): Layout {
-  if (previous && options.sentinel && sentinelsOf(previous).length === 0)
-    throw new UserError(`${dir.displayPath} was created without sentinels. Omit --sentinel, or use another --dir`);
-  if (previous && !previous.standalone)
-    throw new UserError(`${dir.displayPath} contains a cluster. Omit --standalone, or use another --dir`);
-  const replicas = options.replicas ?? previous?.replicas ?? (options.sentinel ? DEFAULT_REPLICAS : 0);
-  if (previous && (replicas !== previous.replicas || (options.nodes ?? replicas + 1) !== replicas + 1)) {
-    throw new UserError(
-      `${dir.displayPath} contains a standalone server with ${counted(previous.replicas, 'replica', 'replicas')}. Omit --nodes and --replicas, or use another --dir`,
-    );
-  }
-  const hasSentinels = previous ? sentinelsOf(previous).length > 0 : options.sentinel === true;
-  return { nodes: replicas + 1, replicas, standalone: true, hasSentinels };
-}
-
-function shapeOf(previous: ClusterDescription | null, options: StartOptions, dir: ClusterDirectory): Layout {
-  if (options.standalone || options.sentinel || previous?.standalone) return standaloneShapeOf(previous, options, dir);
-  const nodes = options.nodes ?? previous?.members.length ?? DEFAULT_SHAPE.nodes;
-  const replicas = options.replicas ?? previous?.replicas ?? DEFAULT_SHAPE.replicas;
-  if (previous && (nodes !== previous.members.length || replicas !== previous.replicas)) {
-    throw new UserError(
-      `${dir.displayPath} contains a cluster of ${counted(previous.members.length, 'node', 'nodes')} with ${counted(previous.replicas, 'replica', 'replicas')} per primary. Omit --nodes and --replicas, or use another --dir`,
-    );
-  }
-  primaryCountOf({ nodes, replicas }); // throws if the shape is invalid
-  return { nodes, replicas };
 }
 
 /** Connects to all nodes and forms the cluster from the newly started `processes` and the already running `others`. */

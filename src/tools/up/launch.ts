@@ -1,18 +1,7 @@
-/**
- * Starts, monitors and stops node processes. The process that starts them, usually `sextet up`, is called the launcher.
- *
- * Each node writes directly to its log file, so it can outlive the launcher. Each node also has its own process group,
- * so Ctrl-C reaches only the launcher, which then shuts the nodes down cleanly.
- *
- * A node that is not detached exits with the launcher. Its stdin is a pipe from the launcher, and the OS closes that
- * pipe even if the launcher is killed.
- */
-import { spawn } from 'node:child_process';
-import { closeSync, existsSync, openSync, readFileSync, realpathSync, statSync } from 'node:fs';
-import { Socket } from 'node:net';
+import { existsSync, realpathSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { fieldOf } from '../../client/info.js';
-import { DETACHED, LENT, NODE_VARIABLE } from '../../server/start/launcher-protocol.js';
+import { NODE_VARIABLE } from '../../server/start/launcher-protocol.js';
 import { Connection, type Login } from '../net/connection.js';
 import { type ClusterDirectory, isCode, type Member } from './cluster-directory.js';
 import { NoReply, socketErrorOf } from '../net/errors.js';
@@ -21,68 +10,24 @@ import { processInfo } from '../running/processes.js';
 import { type Reply, ReplyError } from '../../resp/reply-parser.js';
 import { UserError } from '../user-error.js';
 import { pause, until, within } from '../wait.js';
+import {
+  type ExitStatus,
+  LOG_TAIL_LINES,
+  type ServerCommand,
+  type ServerProcess,
+  spawnServer,
+} from '../../deploy/spawn.js';
 
-/** The command that starts a server. The path of redis.conf is appended to `args`. */
-export interface ServerCommand {
-  readonly program: string;
-  readonly args: readonly string[];
-}
-
-export interface ExitStatus {
-  readonly code: number | null;
-  readonly signal: NodeJS.Signals | null;
-}
-
-export interface NodeProcess {
+export interface NodeProcess extends ServerProcess {
   readonly member: Member;
-  /** The working directory of the process. */
-  readonly home: string;
-  /** The path of the node's log file. */
-  readonly log: string;
-  readonly pid: number;
-  readonly ended: Promise<ExitStatus>;
-  /** Returns the exit status, or null while the process is running. */
-  exitStatus(): ExitStatus | null;
-  /** Returns the last lines that the node has logged since it was started. */
-  logTail(lines: number): string;
-  /** Lets the node keep running after the launcher exits. */
-  detach(): void;
-  /**
-   * Marks the node as temporary. It no longer keeps the launcher's event loop alive, and when the launcher exits, the
-   * node deletes its directory and exits without saving.
-   */
-  lend(): void;
 }
 
 /** Polling for node startup. The timeout is long because startup can take seconds on an overloaded machine. */
 const START_POLLING = { everyMs: 10, atMostMs: 20_000 };
 const LOADING_POLL_MS = 50;
-/** The number of log lines to show when a node fails. It is enough for a complete configuration error. */
-export const LOG_TAIL_LINES = 10;
 /** The time that a node gets to exit before it is killed. */
 const STOP_TIMEOUT_MS = 10_000;
 const STOP_RETRY_MS = 1_000;
-
-/**
- * Environment variables that tune glibc's malloc.
- *
- * MALLOC_ARENA_MAX disables per-thread arenas, which have no benefit here and cost 2.3 MB per node (61.8 instead of
- * 59.5 MB).
- *
- * MALLOC_MMAP_THRESHOLD_ makes large buffers always use mmap, so that they are returned to the OS when freed. After 100
- * clients left 580 MB of replies unread, a node stayed at 629 MB without this setting and at 59 MB with it.
- */
-const MALLOC_TUNING = { MALLOC_ARENA_MAX: '1', MALLOC_MMAP_THRESHOLD_: '131072' };
-
-/**
- * Returns the command that starts sextet-server. If SEXTET_SERVER_BIN is set, that program is used instead; it must
- * accept the arguments of redis-server.
- */
-export function serverCommand(root: string, environment: NodeJS.ProcessEnv): ServerCommand {
-  const other = environment.SEXTET_SERVER_BIN;
-  if (other) return { program: other, args: [] };
-  return { program: process.execPath, args: [`${root}/bin/sextet-server.js`] };
-}
 
 export function startNode(
   dir: ClusterDirectory,
@@ -90,47 +35,9 @@ export function startNode(
   command: ServerCommand,
   options: readonly string[] = [],
 ): NodeProcess {
-  const log = dir.logOf(member);
+  const args = [...command.args, 'redis.conf', ...(member.isSentinel ? ['--sentinel'] : options)];
   const home = dir.dirOf(member);
-  const output = openSync(log, 'a');
-  const logStart = statSync(log).size;
-  const child = spawn(
-    command.program,
-    [...command.args, 'redis.conf', ...(member.isSentinel ? ['--sentinel'] : options)],
-    {
-      cwd: home,
-      env: { ...MALLOC_TUNING, ...process.env, [NODE_VARIABLE]: home },
-      stdio: ['pipe', output, output],
-      detached: true, // on Windows, libuv kills every other child when its parent exits
-      windowsHide: true,
-    },
-  );
-  closeSync(output);
-  child.stdin?.on('error', () => {}); // a dead child is reported by the `exit` event
-  let exitStatus: ExitStatus | null = null;
-  const ended = new Promise<ExitStatus>((resolve, reject) => {
-    child.once('error', (error) => reject(new UserError(`Cannot start ${command.program}: ${error.message}`)));
-    child.once('exit', (code, signal) => resolve((exitStatus = { code, signal })));
-  });
-  ended.catch(() => {}); // `whenReady` reports the error
-  return {
-    member,
-    home,
-    log,
-    pid: child.pid ?? 0,
-    ended,
-    exitStatus: () => exitStatus,
-    logTail: (lines) => lastLines(readFileSync(log).subarray(logStart).toString(), lines),
-    detach() {
-      child.stdin?.end(DETACHED);
-      child.unref();
-    },
-    lend() {
-      child.stdin?.write(LENT);
-      if (child.stdin instanceof Socket) child.stdin.unref();
-      child.unref();
-    },
-  };
+  return { member, ...spawnServer({ ...command, args }, home, dir.logOf(member), { [NODE_VARIABLE]: home }) };
 }
 
 /** A node exited before it started listening, usually because of an invalid configuration. */
@@ -293,8 +200,4 @@ export function isAlive(pid: number): boolean {
   } catch (error) {
     return isCode(error, 'EPERM');
   }
-}
-
-function lastLines(text: string, count: number): string {
-  return text.trimEnd().split('\n').slice(-count).join('\n');
 }

@@ -13,6 +13,7 @@
  *
  * The commands of each stage go to all nodes concurrently.
  */
+import type { Shape } from '../../deploy/spec.js';
 import { durabilityProblem, isDurable } from '../../client/durability.js';
 import type { NodeLine } from '../../client/cluster-nodes.js';
 import { count, fieldOf, type Fields, keyCountsOf, parseInfo } from '../../client/info.js';
@@ -24,7 +25,7 @@ import type { Tls } from '../tls/secure.js';
 import { untilReplicasListed } from './listed-replicas.js';
 import { describeGap, type Gap, gapsOf, membershipOf, replacedNodes } from './membership.js';
 import { BUS_OFFSET, busPortOf, LOCALHOST } from '../../deploy/ports.js';
-import { formatRanges, type Shape } from '../plan.js';
+import { formatRanges } from '../plan.js';
 import {
   describeDispute,
   describeUnservedSlots,

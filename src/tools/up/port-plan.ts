@@ -2,8 +2,9 @@
  * Chooses and reserves the ports for a start. A port that the user has named is used, or the start fails. Otherwise an
  * application would connect to whichever server has that port. The directory remembers which ports were named.
  */
-import { DEFAULT_SENTINEL_PORT, newSentinel, SENTINEL_COUNT, sentinelsOf, serversOf } from '../sentinel/local.js';
-import type { Shape } from '../plan.js';
+import { DEFAULT_PORTS, SENTINEL } from '../../deploy/defaults.js';
+import type { DeploymentOptions, Shape } from '../../deploy/spec.js';
+import { newSentinel, sentinelsOf, serversOf } from '../sentinel/local.js';
 import type { PortClaims } from '../running/port-claims.js';
 import { counted, UserError } from '../user-error.js';
 import type { ClusterDescription, ClusterDirectory, Member, NamedPorts } from './cluster-directory.js';
@@ -14,8 +15,6 @@ import {
   busPortBeside,
   busPortOf,
   choosePorts,
-  DEFAULT_PORT,
-  DEFAULT_STANDALONE_PORT,
   portsFrom,
   requireInRange,
   startAnywhere,
@@ -23,18 +22,13 @@ import {
   withBusPorts,
 } from '../../deploy/ports.js';
 
-export interface PortOptions {
+type Given = Pick<DeploymentOptions, 'ports' | 'proxyPort' | 'restPort' | 'noProxy' | 'noRest'>;
+
+export interface PortOptions extends Partial<Given> {
   /** The first port. 0 picks a free range, and null the directory's own ports. */
   readonly port: number | null;
-  /** A port for each server, followed by one for each sentinel. */
-  readonly ports?: readonly number[] | null;
   /** Chooses the nodes' ports as for a new directory. */
   readonly forgetsPorts?: boolean;
-  /** The caller opens these two ports. */
-  readonly proxyPort?: number | null;
-  readonly restPort?: number | null;
-  readonly noProxy?: boolean;
-  readonly noRest?: boolean;
   /** The ports that other deployments are about to use. */
   readonly avoidPorts?: readonly number[];
   /** The options that sextet.toml has set. Their flags would apply to all of its deployments. */
@@ -58,12 +52,12 @@ export async function reservePorts(
   const previous = dir.describe();
   const home = previous && onHomePorts(previous);
   const [oldServers, oldSentinels] = home ? [serversOf(home), sentinelsOf(home)] : [[], []];
-  const [hasBus, count] = [!layout.standalone, layout.nodes + (layout.hasSentinels ? SENTINEL_COUNT : 0)];
+  const [hasBus, count] = [!layout.standalone, layout.nodes + (layout.hasSentinels ? SENTINEL.sentinels : 0)];
   const oldPorts = options.forgetsPorts ? [] : [...oldServers, ...oldSentinels].map(({ port }) => port);
   const namedPorts = namedPortsOf(options, (!dir.isCopy && previous?.namedPorts) || {});
   const named = !namedPorts.nodes ? [] : (options.ports ?? (options.port ? portsFrom(options.port, count) : oldPorts));
   if (namedPorts.nodes && named.length !== count) {
-    const sentinels = layout.hasSentinels ? `, of which the last ${SENTINEL_COUNT} are for the sentinels` : '';
+    const sentinels = layout.hasSentinels ? `, of which the last ${SENTINEL.sentinels} are for the sentinels` : '';
     throw new UserError(`--ports has ${counted(named.length, 'port', 'ports')}, but must have ${count}${sentinels}`);
   }
   const option = options.ports ? '--ports' : '--port';
@@ -96,10 +90,11 @@ export async function reservePorts(
   };
   const ports = [...named];
   if (!namedPorts.nodes) {
-    const first = options.port === 0 ? startAnywhere(Math.random()) : hasBus ? DEFAULT_PORT : DEFAULT_STANDALONE_PORT;
+    const first =
+      options.port === 0 ? startAnywhere(Math.random()) : hasBus ? DEFAULT_PORTS.cluster : DEFAULT_PORTS.standalone;
     ports.push(...(await choose(oldPorts.slice(0, layout.nodes), first, layout.nodes)));
-    const next = options.port === 0 ? Math.max(...ports) + 1 : DEFAULT_SENTINEL_PORT;
-    if (layout.hasSentinels) ports.push(...(await choose(oldPorts.slice(layout.nodes), next, SENTINEL_COUNT)));
+    const next = options.port === 0 ? Math.max(...ports) + 1 : DEFAULT_PORTS.sentinel;
+    if (layout.hasSentinels) ports.push(...(await choose(oldPorts.slice(layout.nodes), next, SENTINEL.sentinels)));
   }
   const members = ports.map((port, i): Member => {
     if (i >= layout.nodes) return { ...newSentinel(i - layout.nodes), ...oldSentinels[i - layout.nodes], port };

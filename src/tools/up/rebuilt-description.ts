@@ -1,10 +1,11 @@
 /** Rebuilds the content of an empty cluster.json, which a power failure can leave, from the files of the nodes. */
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { DEFAULT_PORTS } from '../../deploy/defaults.js';
 import { isMissing } from '../durable-files.js';
 import { serversOf } from '../sentinel/local.js';
 import type { ClusterDescription, Member } from './cluster-directory.js';
-import { BUS_OFFSET, DEFAULT_STANDALONE_PORT } from '../../deploy/ports.js';
+import { BUS_OFFSET } from '../../deploy/ports.js';
 import { configText, isSecure, valueIn } from '../../deploy/redis-conf.js';
 
 /** Returns null if no node has run or has a configuration. */
@@ -17,7 +18,7 @@ export function rebuildDescription(path: string): ClusterDescription | null {
   const ports = names.map((name) => portIn(read(name, 'redis.conf'), read(name, 'nodes.conf')));
   // The ports are consecutive, and the other nodes' files may name a port whose own file is lost.
   const known = ports.findIndex((port) => port !== null);
-  const firstPort = known < 0 ? DEFAULT_STANDALONE_PORT : ports[known]! - known;
+  const firstPort = known < 0 ? DEFAULT_PORTS.standalone : ports[known]! - known;
   const members = names.map((name, i): Member => {
     const [config, port] = [read(name, 'redis.conf'), ports[i] ?? firstPort + i];
     const id = /^sentinel myid (\w+)/m.exec(config)?.[1];

@@ -10,17 +10,10 @@
  * The actual state of the nodes takes precedence over the plan. For example, after a failover node-4 may own the slots
  * that were planned for node-1. Nodes are identified by their index in the list.
  */
+import { primaryCountOf, type Shape } from '../../deploy/spec.js';
 import type { NodeLine } from '../../client/cluster-nodes.js';
 import { commonSlots } from '../../gossip/durable/record.js';
-import {
-  countSlots,
-  divideSlots,
-  plannedPrimaryOf,
-  primaryCountOf,
-  type Shape,
-  SLOT_COUNT,
-  type SlotRange,
-} from '../plan.js';
+import { countSlots, divideSlots, plannedPrimaryOf, SLOT_COUNT, type SlotRange } from '../plan.js';
 import { mergeViews, uncoveredSlots, type View } from '../topology.js';
 import { counted } from '../user-error.js';
 import { replacedNodes } from './membership.js';

@@ -6,6 +6,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest';
+import { DEFAULT_PORTS } from '../../../src/deploy/defaults.js';
 import { parseCommandLine } from '../../../src/cli/command-line.js';
 import { SERVER_OPTIONS } from '../../../src/cli/endpoints.js';
 import { configOf } from '../../../src/cli/proxy/proxy.js';
@@ -14,7 +15,6 @@ import { SUBCOMMANDS } from '../../../src/cli/subcommands.js';
 import { Terminal } from '../../../src/cli/terminal.js';
 import { DevClient } from '../../../src/embed/dev/client.js';
 import { ClusterDirectory } from '../../../src/tools/up/cluster-directory.js';
-import { DEFAULT_STANDALONE_PORT } from '../../../src/deploy/ports.js';
 import { FakeStream } from '../../cli/fake-stream.js';
 import { freePort, startServer } from '../../support/launcher.mjs';
 import { closeServers, serve } from '../../tools/mock-server.js';
@@ -155,7 +155,7 @@ describe.each(COMMANDS)('%s', (template, expected) => {
   test('ignores REDIS_URL', async () => {
     const output = await run(template.replace('@', '').replace('$URL', URL));
     expect(output).toMatch(
-      { lab: /running at [^#]*$/, cli: `127.0.0.1:${DEFAULT_STANDALONE_PORT}` }[name] ?? /No cluster found/,
+      { lab: /running at [^#]*$/, cli: `127.0.0.1:${DEFAULT_PORTS.standalone}` }[name] ?? /No cluster found/,
     );
   });
 });

@@ -15,13 +15,13 @@ import {
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
+import { serverCommand } from '../../../src/deploy/spawn.js';
 import { DumpGuard } from '../../../src/server/start/dump-guard.js';
 import { accessOf, aofFilesIn, fingerprintOf, stampOf } from '../../../src/server/start/last-run.js';
 import { ClusterDirectory } from '../../../src/tools/up/cluster-directory.js';
 import { recoverData } from '../../../src/tools/up/recovery/data.js';
 import { relocateNodes, restoreNodesConfs, savedViews } from '../../../src/tools/up/recovery/nodes-conf.js';
 import { regroupNodes } from '../../../src/tools/up/recovery/regroup.js';
-import { serverCommand } from '../../../src/tools/up/launch.js';
 import { freePort } from '../../support/ports.mjs';
 
 const IDS = ['a'.repeat(40), 'b'.repeat(40)];

@@ -5,12 +5,13 @@
  * nodes are started once in isolation to read these claims. Nodes that share most of their slots were one shard. Its
  * first node gets the newest copy, and the others start empty, so that they become replicas.
  */
+import type { ServerCommand } from '../../../deploy/spawn.js';
 import { parseClusterNodes } from '../../../client/cluster-nodes.js';
 import { commonSlots } from '../../../gossip/durable/record.js';
 import { countSlots, type SlotRange } from '../../plan.js';
 import { ChildNodes } from '../../running/child-nodes.js';
 import type { ClusterDescription, ClusterDirectory, Member } from '../cluster-directory.js';
-import { type ServerCommand, StartupError, sendSignal, whenReady } from '../launch.js';
+import { StartupError, sendSignal, whenReady } from '../launch.js';
 import type { Progress } from '../manager.js';
 import { bestCopyOf, type Copy, newestOf } from './decide.js';
 import { describeRedisChoice, describeReplaced } from './describe.js';
