@@ -24,7 +24,6 @@ export interface SentinelGroup {
   readonly name?: string | undefined;
   readonly quorum?: number | undefined;
   readonly downAfterMs?: number | undefined;
-  readonly failoverTimeoutMs: number;
   /** The ports of the primary and then its replicas. */
   readonly servers: readonly number[];
   readonly sentinels: readonly { readonly port: number; readonly id?: string }[];
@@ -40,7 +39,7 @@ export function sentinelLines(group: SentinelGroup, port: number): string[] {
     `myid ${sentinels.find((one) => one.port === port)?.id}`,
     `monitor ${name} ${LOCALHOST} ${primary} ${quorum}`,
     `down-after-milliseconds ${name} ${downAfterMs}`,
-    `failover-timeout ${name} ${group.failoverTimeoutMs}`,
+    `failover-timeout ${name} ${SENTINEL.failoverTimeoutMs}`,
     ...replicas.map((replica) => `known-replica ${name} ${LOCALHOST} ${replica}`),
     ...peers.map((peer) => `known-sentinel ${name} ${LOCALHOST} ${peer.port} ${peer.id}`),
   ].map((line) => `sentinel ${line}`);

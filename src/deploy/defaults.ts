@@ -1,11 +1,11 @@
-/** What a deployment has if no option says otherwise. docs/DEPLOYMENTS.md shows the table of directives. */
+/** What a deployment has if no option says otherwise. docs/CLI.md shows where `up` and `exec` differ. */
 import type { Setting } from './redis-conf.js';
 
 export const KINDS = ['standalone', 'cluster', 'sentinel'] as const;
 export type Kind = (typeof KINDS)[number];
 
 /** `api` is the API for tests, and `dev` is development mode. */
-export type Launcher = 'up' | 'api' | 'dev';
+export type Launcher = 'up' | 'exec' | 'api' | 'dev';
 
 export const DEFAULT_CLUSTER = { primaries: 3, replicas: 1 } as const;
 
@@ -15,8 +15,8 @@ export const SENTINEL = {
   sentinels: 3,
   /** As in the Redis tutorial. */
   downAfterMs: 5000,
-  /** With `api`, a failed attempt is repeated within the time limit of `settle`. */
-  failoverTimeoutMs: { up: 60_000, api: 15_000 },
+  /** Shorter than Redis' three minutes, so that a failed attempt is repeated within the time limit of `settle`. */
+  failoverTimeoutMs: 15_000,
 } as const;
 
 /** The ports of `up`. The other launchers take free ones. 7000 is the port of the Redis Cluster tutorial. */
@@ -29,25 +29,33 @@ export const DEFAULT_PORTS = {
 } as const;
 
 type Value = string | null;
-type Row = readonly [directive: string, kinds: readonly Kind[], up: Value, api: Value, dev: Value];
+type Row = readonly [directive: string, kinds: readonly Kind[], up: Value, exec: Value, api: Value, dev: Value];
 
-const COLUMNS = { up: 2, api: 3, dev: 4 } as const;
+const COLUMNS = { up: 2, exec: 3, api: 4, dev: 5 } as const;
+const LOOPBACK = '127.0.0.1 -::1';
 
-/** Null leaves a directive at the server's own default. */
+/**
+ * Null leaves a directive at the server's own default. One sextet.toml serves `up` and `exec`, so their columns differ
+ * only where a comment gives the reason. The API keeps Redis' own timing, because its virtual clock makes waiting free.
+ */
 // biome-ignore format: a table
 const DIRECTIVES: readonly Row[] = [
-  //                                                    up                api          dev
-  ['compat',                   KINDS,                   null,             null,        'redis-7.0'],
-  ['bind',                     KINDS,                   '127.0.0.1 -::1', '127.0.0.1', '127.0.0.1'],
-  ['cluster-enabled',          ['cluster'],             'yes',            'yes',       null],
-  ['cluster-config-file',      ['cluster'],             'nodes.conf',     null,        null],
-  ['cluster-node-timeout',     ['cluster'],             '5000',           null,        null],
-  ['save',                     KINDS,                   null,             '""',        '""'],
-  ['appendonly',               KINDS,                   'yes',            null,        'yes'],
+  //                                                    up            exec      api          dev
+  ['compat',                   KINDS,                   null,         null,     null,        'redis-7.0'],
+  ['bind',                     KINDS,                   LOOPBACK,     LOOPBACK, '127.0.0.1', '127.0.0.1'],
+  ['cluster-enabled',          ['cluster'],             'yes',        'yes',    'yes',       null],
+  // This is the server's own default too. The files of `up` also serve as examples.
+  ['cluster-config-file',      ['cluster'],             'nodes.conf', null,     null,        null],
+  // As in the Redis tutorial. A failover takes about 6 s.
+  ['cluster-node-timeout',     ['cluster'],             '5000',       '5000',   null,        null],
+  // The data of `exec` ends with its command, so files would only cost time and memory.
+  ['save',                     KINDS,                   null,         '""',     '""',        '""'],
+  ['appendonly',               KINDS,                   'yes',        null,     null,        'yes'],
   // `always` would cost each write 5 to 20 ms on macOS. `runServer` makes `everysec` survive a killed process.
-  ['appendfsync',              KINDS,                   null,             null,        'everysec'],
-  ['repl-diskless-sync-delay', ['cluster', 'sentinel'], '0',              '0',         null],
-  ['repl-diskless-sync-delay', ['standalone'],          '0',              null,        null],
+  ['appendfsync',              KINDS,                   null,         null,     null,        'everysec'],
+  // All replicas start together, so there are no more to wait for.
+  ['repl-diskless-sync-delay', ['cluster', 'sentinel'], '0',          '0',      '0',         null],
+  ['repl-diskless-sync-delay', ['standalone'],          '0',          '0',      null,        null],
 ];
 
 export function defaultDirectives(launcher: Launcher, kind: Kind): Setting[] {

@@ -1,7 +1,7 @@
 /** The base class of embedded clusters, for both in-process and subprocess nodes. */
 import type { InspectOptions } from 'node:util';
 import { EventEmitter } from 'node:events';
-import { isPortInUse } from '../deploy/ports.js';
+import { busPortOf, findPorts, isPortInUse } from '../deploy/ports.js';
 import type { Timer } from '../base/host.js';
 import { inSyncNodesOf } from '../client/durability.js';
 import { announcementsFor } from '../client/listed-replicas.js';
@@ -29,7 +29,7 @@ import { SextetError } from './error.js';
 import { INSPECT, summary } from './inspect.js';
 import { EventPoller } from './event-poller.js';
 import { serviceOf } from './like.js';
-import { ADD_NODE_RULES, clusterSpecOf, commonOptionsOf, hostOf, restOptionsOf, WAIT_RULES } from './options.js';
+import { ADD_NODE_RULES, clusterSpecOf, commonOptionsOf, hostOf, PORT, restOptionsOf, WAIT_RULES } from './options.js';
 import { freePorts, requireUnshared } from './ports.js';
 import { EmbeddedProxy } from './proxy.js';
 import type * as api from './public.js';
@@ -166,15 +166,18 @@ export abstract class TestCluster<N extends TestClusterNode = TestClusterNode> i
     return node;
   }
 
-  /** `fixed` has the client ports, or is empty. All other ports are free ones. */
+  /** `fixed` has the client ports, or is empty. Each gets its usual bus port if that is free. */
   private async assignPorts(nodes: readonly N[], fixed: readonly number[]): Promise<void> {
     await requireUnshared(fixed);
     const members = this.nodes.filter((node) => !nodes.includes(node));
     const reserved = [...fixed, ...members.flatMap(({ port, busPort }) => [port, busPort])];
-    const free = await freePorts(2 * nodes.length, this.random, reserved);
+    const usual = fixed.map((port) => busPortOf({ port }));
+    const available = await findPorts(usual.filter(PORT.accepts), usual.length, reserved);
+    const free = await freePorts(2 * nodes.length, this.random, [...reserved, ...available]);
     for (const [i, node] of nodes.entries()) {
       [node.port = 0, node.busPort = 0] = free.splice(0, 2);
       node.port = fixed[i] ?? node.port;
+      node.busPort = available.find((port) => port === usual[i]) ?? node.busPort;
     }
   }
 

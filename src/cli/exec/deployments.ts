@@ -6,7 +6,7 @@ import type { Deployment } from '../../embed/environment.js';
 import { withWarmUp } from '../../embed/options.js';
 import { HOST } from '../../embed/ports.js';
 import type * as api from '../../embed/public.js';
-import { inQuotes, type Setting } from '../../deploy/redis-conf.js';
+import { inQuotes, linesOf, type Setting } from '../../deploy/redis-conf.js';
 import { withOrigin } from '../../tools/up/user-settings.js';
 import { UserError } from '../../tools/user-error.js';
 import { until } from '../../tools/wait.js';
@@ -14,6 +14,7 @@ import type { Terminal } from '../terminal.js';
 import { type Listener, logFileOf, logListener } from './log.js';
 import type { Plan } from './plans.js';
 import { isPortInUse } from '../../deploy/ports.js';
+import { defaultDirectives } from '../../deploy/defaults.js';
 
 /** Returns a deployment for each plan, and then the replicas of standalone servers. If one fails, closes all. */
 export async function startDeployments(
@@ -79,13 +80,16 @@ async function start(
     accept: plan.checkAccept ?? [],
     ...given({ acceptFile: plan.checkAcceptFile }),
   };
-  const config = { ...(shape.replicas > 0 && { 'repl-diskless-sync-delay': 0 }), ...common.config };
-  const primary = await sextet.startServer({ ...common, config, port: ports?.[0] ?? 0, rest, checkCluster });
+  const primary = await sextet.startServer({ ...common, port: ports?.[0] ?? 0, rest, checkCluster });
   try {
     const { rdb: _, ...empty } = common;
     for (let i = 1; i < shape.nodes; i++) {
       const replicaof = `${HOST} ${primary.port}`;
-      const replica = await sextet.startServer({ ...empty, config: { ...config, replicaof }, port: ports?.[i] ?? 0 });
+      const replica = await sextet.startServer({
+        ...empty,
+        config: { ...common.config, replicaof },
+        port: ports?.[i] ?? 0,
+      });
       replicas.push(replica);
       const isLinked = async () =>
         String(await replica.command('INFO', 'replication')).includes('link_status:up') || null;
@@ -110,10 +114,18 @@ function commonOptions(plan: Plan, logFile: string | null): api.CommonOptions {
   if (logFile !== null) config.set('logfile', [inQuotes(logFile)]);
   return {
     ...given({ password, tls: tlsFiles ?? plan.tls, clock, compat, modules, rdb }),
-    config: Object.fromEntries(config),
+    config: { ...Object.fromEntries(defaultsOf(plan)), ...Object.fromEntries(config) },
     control: true,
     ...(plan.noWarmUp && { warmUp: false }),
   };
+}
+
+/** Returns the defaults in which `exec` differs from the API. A search has a shorter node timeout of its own. */
+function defaultsOf({ kind, explore }: Plan): Setting[] {
+  const ofApi = linesOf(defaultDirectives('api', kind));
+  return defaultDirectives('exec', kind).filter(
+    ([name, value]) => !ofApi.includes(`${name} ${value}`) && !(explore && name === 'cluster-node-timeout'),
+  );
 }
 
 /** Groups the values of repeated directives. */

@@ -46,7 +46,7 @@ export function sentinelConfigOf(
   const serverPassword = options.config?.requirepass ?? own[0]?.[1];
   return [
     ...linesOf([['bind', HOST], ...own]),
-    ...sentinelLines({ ...layout, name, quorum, downAfterMs, failoverTimeoutMs: SENTINEL.failoverTimeoutMs.api }, port),
+    ...sentinelLines({ ...layout, name, quorum, downAfterMs }, port),
     ...(serverPassword ? [`sentinel auth-pass ${name} ${serverPassword}`] : []),
   ];
 }

@@ -64,7 +64,7 @@ export function sentinelConfig(
 
 function newConfig({ port }: Member, description: ClusterDescription, primary: Member | undefined): string {
   const servers = [...new Set([primary ?? [], serversOf(description)].flat().map((server) => server.port))];
-  const group = { servers, sentinels: sentinelsOf(description), failoverTimeoutMs: SENTINEL.failoverTimeoutMs.up };
+  const group = { servers, sentinels: sentinelsOf(description) };
   return [GENERATED_HEADER, `port ${port}`, ...linesOf([defaultOf('bind')]), ...sentinelLines(group, port), ''].join(
     '\n',
   );
