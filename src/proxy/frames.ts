@@ -19,9 +19,9 @@ export const PUSH_TYPE = 0x3e; // >
 const CR = 13;
 const LF = 10;
 
-const [LINE, BULK, LIST, MAP, ATTRIBUTE] = [1, 2, 3, 4, 5];
+const [LINE, BULK, LIST, MAP, ATTRIBUTE, PUSH] = [1, 2, 3, 4, 5, 6];
 const SHAPES = new Uint8Array(256);
-for (const [shape, types] of ['', '+-:_#,(', '$=!', '*~>', '%', '|'].entries())
+for (const [shape, types] of ['', '+-:_#,(', '$=!', '*~', '%', '|', '>'].entries())
   for (const type of types) SHAPES[type.charCodeAt(0)] = shape;
 
 /** Finds the ends of RESP2 and RESP3 replies in chunks of any size. It keeps counters, and no bytes. */
@@ -33,6 +33,8 @@ export class FrameScanner {
   private shape = 0;
   private count = 0;
   private isNull = false;
+  /** True once the current reply's first line has been read. */
+  private hasBegun = false;
 
   /** Returns the offset after the current reply, INCOMPLETE or INVALID. */
   scan(bytes: Uint8Array, from: number): number {
@@ -65,8 +67,11 @@ export class FrameScanner {
         if (shape === LIST && !this.isNull) this.missing += this.count;
         else if (shape === MAP) this.missing += 2 * this.count;
         else if (shape === ATTRIBUTE) this.missing += 2 * this.count + 1;
+        // Redis 6 puts an invalidation between the elements of EXEC's reply, and does not count it.
+        else if (shape === PUSH) this.missing += this.count + Number(this.hasBegun);
       }
-      if (--this.missing > 0) continue;
+      this.hasBegun = --this.missing > 0;
+      if (this.hasBegun) continue;
       this.missing = 1;
       return p;
     }

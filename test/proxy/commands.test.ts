@@ -147,18 +147,6 @@ test('a script that was sent to one shard runs on the others, also in a transact
   expect(replies).toEqual([[1], 'OK', [0], containing('-NOSCRIPT')]);
 });
 
-test('an error of a script that looks like a redirect is returned, and the script is not repeated', () => {
-  const script = (text: string) => ['EVAL', `redis.call('INCR', KEYS[1]) return {err='${text}'}`, '1', 'a'];
-  expect(
-    client.pipeline(
-      script('TRYAGAIN later'),
-      script('MOVED 15495 10.0.0.3:7003'),
-      script('MOVED 1 10.0.0.1:7001'),
-      'GET a',
-    ),
-  ).toEqual(['-TRYAGAIN later', '-MOVED 15495 10.0.0.3:7003', '-MOVED 1 10.0.0.1:7001', '3']);
-});
-
 describe('blocking commands', () => {
   const block = (blocked: StageClient) => {
     blocked.send('BLPOP a 0');

@@ -72,6 +72,8 @@ export class Link {
   clientId = '';
   /** This link's address as the node sees it, or '' if it was not asked for. */
   clientAddress = '';
+  /** Until this time, scripts are sent without MULTI and EXEC, because the node has refused a transaction. */
+  bareScriptsUntil = 0;
   isFlushScheduled = false;
   /** For how long replies have been due without a byte arriving. `Links` advances it. */
   silentMs = 0;

@@ -53,6 +53,8 @@ export class Links implements LinkContext {
   readonly isSecure: boolean;
   /** Links that carry only AUTH commands, to check the credentials of clients. */
   readonly forAuth = new LinkSet((node) => this.connectWithoutLogin(node));
+  /** Links for the commands that the proxy runs as its own user. */
+  readonly own = new LinkSet((node) => this.connect(node, this.defaultLogin, 2, {}));
   private readonly shared = new Map<string, LinkSet>();
   /** Connected RESP2 links of the default login, for the nodes to which a client has needed a private link. */
   private readonly spares = new Map<BackendNode, Link[]>();

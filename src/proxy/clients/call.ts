@@ -16,6 +16,7 @@ import type { CommandSpec } from '../routing/catalog.js';
 import { NO_SLOT } from '../routing/keys.js';
 import type { Failure } from '../routing/retry.js';
 import type { ProxyClient } from './client.js';
+import type { ScriptEnvelope } from './script-envelope.js';
 
 const INITIAL_BYTES = 128;
 /** A call with a larger buffer is not reused. */
@@ -67,6 +68,9 @@ export class Call implements Receiver {
   /** The target of an ASK redirect, for the next attempt only. */
   askNode: BackendNode | null = null;
   wasAsking = false;
+  /** True if the latest attempt was sent in `envelope`. */
+  wasEnveloped = false;
+  envelope: ScriptEnvelope | null = null;
   failure: Failure | null = null;
   failures = 0;
   /** The time of the first attempt, to the latest tick. */
@@ -79,6 +83,14 @@ export class Call implements Receiver {
   reply: Frame | null = null;
 
   constructor(public client: ProxyClient) {}
+
+  get isScript(): boolean {
+    return (this.options ?? this.spec)?.isScript === true;
+  }
+
+  get isRepeatable(): boolean {
+    return (this.options === null ? this.spec?.isReadOnly : this.options.isRepeatable) === true;
+  }
 
   setRequest(source: Uint8Array, view: DataView, start: number, length: number): void {
     if (length > this.bytes.length) {

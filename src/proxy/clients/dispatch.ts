@@ -10,6 +10,7 @@ import type { BackendNode } from '../backend/cluster-map.js';
 import { runOnPrivateLink } from '../commands/blocking.js';
 import { split } from '../commands/cross-slot.js';
 import { fanOut } from '../commands/fan-out.js';
+import { callFunction, checkScript, functionCallOf } from '../commands/keyless.js';
 import { setOperation } from '../commands/set-operations.js';
 import { findHandler } from '../commands/table.js';
 import { queueCommand, rejectCommand, rejectExec } from '../commands/transactions.js';
@@ -40,7 +41,7 @@ export function dispatch(client: ProxyClient, request: Request, isInline: boolea
 }
 
 function dispatchKnown(client: ProxyClient, spec: CommandSpec, request: Request, isInline: boolean): boolean {
-  const refusal = check(client, spec, request);
+  const refusal = check(client, spec, request) ?? checkScript(client.proxy.scripts, spec, request);
   if (refusal !== null) {
     client.tracking?.onRefusal(spec.name);
     client.reply(spec.name === 'exec' ? rejectExec(client, refusal) : rejectCommand(client, refusal));
@@ -115,7 +116,10 @@ function chooseReplica(client: ProxyClient, spec: CommandSpec, slot: number): Ba
 
 function perform(client: ProxyClient, spec: CommandSpec, request: Request, slot: number, to: Route): Frame | Task {
   if (to.to === 'nowhere') return error(describeRoute(to, spec.name));
-  if (to.to === 'private-link') return runOnPrivateLink(client, spec, request, slot, to.why === 'blocking');
+  if (to.to === 'private-link') {
+    const task = runOnPrivateLink(client, spec, request, slot, to.why === 'blocking');
+    return to.why === 'function' ? callFunction(client, functionCallOf(request), task) : task;
+  }
   const args = argumentsOf(request);
   if (to.to === 'split') return split(client, spec, args);
   if (to.to === 'set-operation') return setOperation(client, args);

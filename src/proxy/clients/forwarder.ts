@@ -11,7 +11,7 @@
  *
  * HOT path (benchmark: proxy): `send` and `onReply`.
  */
-import { copyOf } from '../../base/bytes.js';
+import { copyOf, viewOf } from '../../base/bytes.js';
 import type { BackendNode } from '../backend/cluster-map.js';
 import { IGNORE_REPLY, type Link, receiver } from '../backend/link.js';
 import { decode, ERROR_TYPE, error, type Frame, isError, lineOf, listOf, requestOf, textOf } from '../frames.js';
@@ -20,12 +20,17 @@ import { keysOf, NO_SLOT } from '../routing/keys.js';
 import { decideRetry, describeFailure, type Failure, failureOf, findOvertaken } from '../routing/retry.js';
 import type { Call, CallOptions } from './call.js';
 import type { ProxyClient } from './client.js';
+import { RESULT_OFFSET, ScriptEnvelope } from './script-envelope.js';
 
 /**
  * A request of a client that has left follows a redirect only if it is younger than this. A node that was paused or cut
  * off redirects much later, when the client has long given up.
  */
 export const PROMPT_MS = 500;
+/** How long a link sends scripts without an envelope after its node has refused one. Each NOPERM enters the ACL log. */
+const BARE_MS = 1000;
+const BARE_AFTER_NOPERM_MS = 60_000;
+const ABORTED_BECAUSE = /^EXECABORT .*?because of: /;
 
 export class Forwarder {
   redirects = 0;
@@ -56,6 +61,9 @@ export class Forwarder {
     if (call.wasAsking) link.send(['ASKING'], IGNORE_REPLY);
     else if (call.isUntracked) link.send(['CLIENT', 'CACHING', 'NO'], IGNORE_REPLY);
     if (options !== null) this.prepareTaskCall(call, link, options);
+    // EXEC would end the client's WATCH.
+    call.wasEnveloped = call.isScript && client.watch?.link !== link && this.proxy.nowMs >= link.bareScriptsUntil;
+    if (call.wasEnveloped) return (call.envelope ??= new ScriptEnvelope(call)).send(link);
     link.write(call.bytes, call.view, call.length);
     link.expect(call);
   }
@@ -84,10 +92,24 @@ export class Forwarder {
 
   onReply(call: Call, bytes: Uint8Array, view: DataView, start: number, end: number): void {
     if (call.options?.isBlocking === true && call.link !== null) call.link.isBlocked = false;
-    if (bytes[start] === ERROR_TYPE) {
-      const failure = this.failureIn(call, copyOf(bytes, start, end - start));
-      if (failure !== null) return this.onFailure(call, failure);
+    const envelope = call.wasEnveloped ? call.envelope : null;
+    if (bytes[start] === ERROR_TYPE) this.onError(call, copyOf(bytes, start, end - start), envelope);
+    else this.onResult(call, bytes, view, envelope === null ? start : start + RESULT_OFFSET, end);
+  }
+
+  private onError(call: Call, lastReply: Buffer, envelope: ScriptEnvelope | null): void {
+    const reply = envelope?.ownReply ?? lastReply;
+    let failure: Failure | null;
+    if (envelope?.refusal === null) failure = this.failureInEnvelope(call, lineOf(reply));
+    else {
+      if (envelope !== null) this.avoidEnvelopes(call, lineOf(envelope.refusal as Buffer));
+      failure = isError(reply) ? this.failureIn(call, reply) : null;
     }
+    if (failure === null) this.onResult(call, reply, viewOf(reply), 0, reply.length);
+    else this.onFailure(call, failure);
+  }
+
+  private onResult(call: Call, bytes: Uint8Array, view: DataView, start: number, end: number): void {
     call.failure = null;
     this.noteIfWrite(call);
     if (call.onDone !== null) return this.finish(call, copyOf(bytes, start, end - start));
@@ -100,17 +122,33 @@ export class Forwarder {
     if (link !== null && (options ?? spec)?.isWrite === true) client.noteWrite(link);
   }
 
-  private failureIn({ leadingError, spec, options, slot, link }: Call, reply: Buffer): Failure | null {
+  private failureIn(call: Call, reply: Buffer): Failure | null {
+    const { leadingError, options, slot, link } = call;
     const text = lineOf(reply);
-    if (!text.startsWith('EXECABORT') || options?.leadingReplies === undefined) {
-      const isScript = spec?.isScript ?? options?.isScript ?? false;
-      const failure = failureOf(text, isScript);
-      if (!isScript || failure === null || !('slot' in failure)) return failure;
-      // A node redirects only the request's own slot, and never to itself. Anything else is the script's result.
-      return failure.slot === slot && failure.address !== link?.node.address ? failure : null;
+    if (text.startsWith('EXECABORT') && options?.leadingReplies !== undefined) {
+      const cause = leadingError === null ? text.replace(ABORTED_BECAUSE, '') : lineOf(leadingError.reply);
+      return leadingError?.index === 0 ? null : failureOf(cause, false);
     }
-    const cause = leadingError === null ? text.replace(/^.*?because of: /, '') : lineOf(leadingError.reply);
-    return leadingError?.index === 0 ? null : failureOf(cause, false);
+    const failure = failureOf(text, call.isScript);
+    if (!call.isScript || failure === null) return failure;
+    // A node redirects only the request's own slot, and never to itself. Anything else is the script's result.
+    if ('slot' in failure && (failure.slot !== slot || failure.address === link?.node.address)) return null;
+    const reason = `outside a transaction, "${text}" may be the node's refusal or the script's result`;
+    return call.isRepeatable ? failure : { kind: 'lost', reason };
+  }
+
+  /** `text` is the node's own error. A node that is out of memory queues nothing, but still runs a script alone. */
+  private failureInEnvelope(call: Call, text: string): Failure | null {
+    const cause = text.replace(ABORTED_BECAUSE, '');
+    const failure = failureOf(cause, false);
+    if (failure !== null || (cause === text && !/^OOM |^ERR .* transaction/.test(text))) return failure;
+    this.avoidEnvelopes(call, cause);
+    return { kind: 'refused', reason: cause };
+  }
+
+  private avoidEnvelopes({ link }: Call, cause: string): void {
+    const ms = cause.startsWith('NOPERM') ? BARE_AFTER_NOPERM_MS : BARE_MS;
+    if (link !== null) link.bareScriptsUntil = this.proxy.nowMs + ms;
   }
 
   onFailure(call: Call, cause: Failure): void {
@@ -125,7 +163,7 @@ export class Forwarder {
     const hasWaited = options?.isBlocking === true && failure.kind !== 'unsent' && now > call.giveUpAt + 1000;
     if (call.failures === 0 || hasWaited) call.giveUpAt = now + settings['retry-timeout'];
     const verdict = decideRetry(failure, {
-      isRepeatable: options === null ? call.spec?.isReadOnly === true : options.isRepeatable === true,
+      isRepeatable: call.isRepeatable,
       failures: call.failures++,
       timeLeftMs: options?.node === undefined ? call.giveUpAt - now : 0,
       hasClientLeft: client.hasLeft,

@@ -11,21 +11,25 @@ import { askWorkers, send, type Task } from '../clients/task.js';
 import { bytesOf, decode, error, isError, textOf } from '../frames.js';
 import type { ClusterProxy } from '../proxy.js';
 import type { CommandSpec } from '../routing/catalog.js';
+import { type KeyspaceUse, useOfScript } from '../routing/lua-source.js';
 import { LARGE_REQUEST_BYTES } from '../routing/route.js';
 import { combine, onAnyPrimary, sendToNodes } from './fan-out.js';
 
 /** Like Redis 7.4, the proxy keeps only the latest scripts of EVAL, because some programs generate them. */
 const MAX_EVAL_SCRIPTS = 500;
-/** Beyond this size or HEAP_SHARE, the oldest scripts are forgotten. The nodes that have them still run them. */
+/** Beyond this size or HEAP_SHARE, the oldest scripts are forgotten. With keys, they still run on the nodes. */
 const MAX_BYTES = 64 * 1024 * 1024;
 const HEAP_SHARE = 0.1;
 const ENTRY_BYTES = 200;
-const SHA_LENGTH = 40;
+export const SHA_LENGTH = 40;
+/** A digest that no script has. */
+export const UNKNOWN_DIGEST = '0'.repeat(SHA_LENGTH);
 
 export class ScriptCache {
   private readonly bodies = new Map<string, string>();
   private readonly digests = new Map<string, string>();
   private readonly fromEval = new Set<string>();
+  private readonly uses = new Map<string, KeyspaceUse | null>();
   private bytes = 0;
 
   constructor(private readonly proxy: ClusterProxy) {}
@@ -38,6 +42,17 @@ export class ScriptCache {
     if (!this.digests.has(body))
       this.proxy.askAll({ kind: 'add-script', sha: sha1(bytesOf(body)).toString('hex'), body, isFromEval: true });
     return '';
+  }
+
+  bodyOf(sha: string): string | undefined {
+    return this.bodies.get(sha);
+  }
+
+  useOf(body: string): KeyspaceUse | null {
+    const sha = this.digests.get(body);
+    if (sha === undefined) return useOfScript(body);
+    if (!this.uses.has(sha)) this.uses.set(sha, useOfScript(body));
+    return this.uses.get(sha) ?? null;
   }
 
   ensureLoaded(link: Link, sha: string): void {
@@ -73,6 +88,7 @@ export class ScriptCache {
     this.bytes -= body.length + ENTRY_BYTES;
     this.bodies.delete(sha);
     this.digests.delete(body);
+    this.uses.delete(sha);
     this.fromEval.delete(sha);
     for (const link of this.proxy.links.open) link.scripts.delete(sha);
   }
@@ -96,9 +112,11 @@ export function* scriptCommand(client: ProxyClient, command: readonly string[]):
       return reply;
     }
     case 'exists': {
-      const digests = command.slice(2).map((sha) => sha.toLowerCase());
+      // The client must load a script that only the nodes know, or its EVALSHA without keys would get NOSCRIPT.
+      const known = (sha: string): string => (scripts.bodyOf(sha) === undefined ? UNKNOWN_DIGEST : sha);
+      const digests = command.slice(2).map((sha) => known(sha.toLowerCase()));
       const beforeSend = (link: Link): void => digests.forEach((sha) => void scripts.ensureLoaded(link, sha));
-      const request = { command, beforeSend, isRepeatable: true };
+      const request = { command: ['SCRIPT', 'EXISTS', ...digests], beforeSend, isRepeatable: true };
       return combine('agg_logical_and', yield* sendToNodes(client, map.primaries, request));
     }
     case 'flush': {

@@ -12,10 +12,13 @@ import { bulks, bytesOf, encodeRequest, error, type Frame, isError, lineOf, nilA
 import type { CommandSpec } from '../routing/catalog.js';
 import { keysOf, NO_SLOT, slotOfKey } from '../routing/keys.js';
 import { describeCrossSlot, describeRoute, LARGE_REQUEST_BYTES, type Route } from '../routing/route.js';
+import { checkFunctions, type FunctionCall, functionCallOf, REFUSED } from './keyless.js';
 
 export interface Transaction {
   readonly commands: Buffer[];
   readonly scripts: string[];
+  /** The calls of functions without keys, which EXEC checks. */
+  readonly functions: FunctionCall[];
   bytes: number;
   /** The first key that was watched or used. It determines the slot. */
   key: string | null;
@@ -34,6 +37,7 @@ export interface Watch {
 
 const [MULTI, EXEC] = [bulks(['MULTI']), bulks(['EXEC'])];
 const ABORTED_BECAUSE = 'EXECABORT Transaction discarded because of:';
+const OWN_CAUSE = new RegExp(`^-(CROSSSLOT|CLUSTERDOWN|${REFUSED})`);
 /** Commands that the proxy normally handles, but that a node can run inside a transaction with the same result. */
 const FORWARDED = new Set(['ping', 'echo', 'unwatch']);
 const COMMAND_OVERHEAD_BYTES = 200;
@@ -45,7 +49,7 @@ export const multi: Handler = (client) => {
 
 function begin(client: ProxyClient, refusal: string | null = null): Frame {
   const key = client.watch?.key ?? null;
-  client.transaction = { commands: [], scripts: [], bytes: 0, key, isWrite: false, refusal };
+  client.transaction = { commands: [], scripts: [], functions: [], bytes: 0, key, isWrite: false, refusal };
   return OK;
 }
 
@@ -87,6 +91,7 @@ export function queueCommand(
   const command = encodeRequest(request);
   const script = spec.isScript ? client.proxy.scripts.observe(spec, request) : '';
   if (script !== '') transaction.scripts.push(script);
+  if (route.to === 'private-link' && route.why === 'function') transaction.functions.push(functionCallOf(request));
   transaction.commands.push(command);
   transaction.bytes += command.length + COMMAND_OVERHEAD_BYTES;
   transaction.key ??= keys[0] ?? null;
@@ -147,11 +152,12 @@ export function* exec(client: ProxyClient, args: readonly string[]): Task {
   const { transaction, watch: watched } = client;
   if (transaction === null) return error(ERRORS.EXEC_WITHOUT_MULTI);
   client.transaction = null;
-  const { commands, scripts, key, isWrite, refusal } = transaction;
+  const { commands, scripts, key, isWrite } = transaction;
+  const refusal = transaction.refusal ?? (yield* checkFunctions(client, transaction.functions));
   if (refusal !== null || watched?.isBroken === true || watched?.link.state === 'closed') {
     unwatch(client, args);
     // Libraries often show only this error, so it repeats a cause that the proxy adds to Redis' own.
-    const cause = refusal !== null && /^-(CROSSSLOT|CLUSTERDOWN)/.test(refusal) ? ` ${refusal.slice(1, -2)}` : '';
+    const cause = refusal !== null && OWN_CAUSE.test(refusal) ? ` ${refusal.slice(1, -2)}` : '';
     return refusal === null ? nilArray(client.resp) : error(ERRORS.EXEC_ABORTED + cause);
   }
   client.watch = null;

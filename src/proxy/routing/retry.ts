@@ -17,7 +17,7 @@ export type Failure =
   | { readonly kind: 'refused'; readonly reason: string }
   /** No byte of the request was written. */
   | { readonly kind: 'unsent'; readonly reason: string }
-  /** The link closed after the request was written. */
+  /** The link closed after the request was written, or the reply does not show whether the request ran. */
   | { readonly kind: 'lost'; readonly reason: string };
 
 export type RetryVerdict =
@@ -39,7 +39,7 @@ const MAX_DELAY_MS = 100;
 /** A slot migration can cause MOVED and then ASK. More redirects in a row mean that the nodes disagree. */
 const IMMEDIATE_REDIRECTS = 3;
 
-/** Whole messages are matched, because a script that has already written can return an error with the same code. */
+/** Whole messages are matched, because a command that has run can return an error with the same code. */
 const TEMPORARY_ERRORS = [
   /^TRYAGAIN Multiple keys request during rehashing of slot$/,
   /^CLUSTERDOWN (The cluster is down( and only accepts read commands)?|Hash slot not served)$/,

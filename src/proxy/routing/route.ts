@@ -10,7 +10,7 @@ import { CROSS_SLOT, keysOf, NO_SLOT, slotOfKey } from './keys.js';
 
 export type Route =
   | { readonly to: 'slot' | 'any-primary' | 'proxy' | 'all-primaries' | 'all-nodes' | 'split' | 'set-operation' }
-  | { readonly to: 'private-link'; readonly why: 'blocking' | 'large' | 'hidden-keys' | 'all-shards' }
+  | { readonly to: 'private-link'; readonly why: 'blocking' | 'large' | 'hidden-keys' | 'all-shards' | 'function' }
   | { readonly to: 'nowhere'; readonly why: 'not-atomic' | 'cross-slot-disabled'; readonly keys: readonly string[] };
 
 /** The smallest `proto-max-bulk-len`. A node may close the connection of a larger request, so it must not be shared. */
@@ -33,6 +33,7 @@ export function route(spec: CommandSpec, request: Request, slot: number, splitsC
   if (slot === NO_SLOT && spec.requestPolicy === 'all_shards') return { to: 'all-primaries' };
   if (slot === NO_SLOT && spec.requestPolicy === 'all_nodes') return { to: 'all-nodes' };
   if (spec.isBlocking && mayBlock(spec, request)) return { to: 'private-link', why: 'blocking' };
+  if (isKeylessFunction(spec, request)) return { to: 'private-link', why: 'function' };
   const last = request.argc - 1;
   if (request.off[last] + request.len[last] - request.start > LARGE_REQUEST_BYTES)
     return { to: 'private-link', why: 'large' };
@@ -40,6 +41,10 @@ export function route(spec: CommandSpec, request: Request, slot: number, splitsC
   // A command such as FT.SEARCH must see the client's earlier writes, and must not delay other clients.
   if (spec.isOfModule) return { to: 'private-link', why: 'all-shards' };
   return spec.hasHiddenKeys ? { to: 'private-link', why: 'hidden-keys' } : TO_ANY;
+}
+
+export function isKeylessFunction({ isScript, name }: CommandSpec, request: Request): boolean {
+  return isScript && name.startsWith('fcall') && request.is(2, '0');
 }
 
 /** Returns how a command can run on keys in several slots, or null if it cannot. */
@@ -84,6 +89,7 @@ export function describeRoute(decision: Route, name: string): string {
 const PRIVATE_REASONS = {
   blocking: 'it may block',
   'all-shards': 'its node may wait for the other shards',
+  function: 'the proxy must first read the code of a function without keys',
   large: 'it is larger than 1 MiB',
   'hidden-keys': 'only a node can find its keys',
 };
