@@ -13,11 +13,15 @@
  * such as a stack overflow from recursive C code, leaves Lua in an inconsistent state. `isBroken` is then set, and the
  * caller must create a new instance.
  *
+ * `releaseFreeMemory` moves Lua to another WebAssembly instance. `api` stays the same object, but do not keep one of
+ * its functions. Any earlier `u8` or `view` that is still referred to keeps the whole old memory alive.
+ *
  * Lua has no error handler while no script is running. At those times, every API call that may allocate must run inside
  * `protect`.
  */
 import { copyBytes, viewOf } from '../base/bytes.js';
 import type { WasmModule } from '../base/host.js';
+import { FreeMemory } from './free-memory.js';
 import { type Address, type Emscripten, JSON_SCALAR_IMPORT, type LuaApi } from './wasm/lua-api.js';
 import { CALL_FUNCTION, CLOSURE_UPVALUES, STATE_CALL } from './wasm/lua-layout.js';
 import { COUNTER, TIMEOUT_IMPORT, WORK } from './wasm/lua-loops.js';
@@ -25,6 +29,8 @@ import { wasmFunction } from './wasm/wasm-function.js';
 
 /** A JavaScript function that Lua can call. It returns the number of results that it pushed. */
 export type Native = (state: Address) => number;
+
+type TableFunction = (a: number, b?: number) => number;
 
 export const TYPE = {
   NONE: -1,
@@ -88,8 +94,14 @@ export class Lua {
   /** Called by json_decode. Pushes the JSON scalar at `at` and returns its end, or returns 0 if there is none. */
   pushJsonScalar: (state: Address, at: Address) => Address = () => 0;
   private readonly emscripten: Emscripten;
+  /** The functions that were added to the table, in order. Null stands for one that is no longer needed. */
+  private readonly added: unknown[] = [];
+  private freeMemory: FreeMemory | null = null;
+  /** The most bytes in use at a full collection since memory was last released. */
+  private peakBytes = 0;
+  private mayGrow = true;
   private readonly natives: Native[] = [];
-  private readonly called: ((a: number, b: number) => void)[] = [];
+  private called: TableFunction[] = [];
   private readonly enter: number;
   private readonly scratch: Address;
   /** The address at which Lua's C API stores the length of a returned string. */
@@ -111,8 +123,7 @@ export class Lua {
     readonly maxBytes: number,
   ) {
     const { exports } = new WebAssembly.Instance(module, this.importsOf(module));
-    this.api = exports as unknown as LuaApi;
-    this.emscripten = exports as unknown as Emscripten;
+    this.api = this.emscripten = Object.create(exports);
     this.refreshViews();
     this.emscripten.emscripten_stack_init();
     this.emscripten.__wasm_call_ctors();
@@ -130,6 +141,7 @@ export class Lua {
     for (const library of ['base', 'table', 'string', 'math']) {
       this.api.lua_pushcclosure(this.state, this.put(exports[`luaopen_${library}`]), 0);
       this.api.lua_call(this.state, 0, 0);
+      this.added[this.added.length - 1] = null; // it would keep this instance alive
     }
   }
 
@@ -146,6 +158,7 @@ export class Lua {
         },
         emscripten_memcpy_js: (to: number, from: number, n: number) => this.u8.copyWithin(to, from, from + n),
         emscripten_resize_heap: (wanted: number) => {
+          if (!this.mayGrow) return 0;
           const hasGrown = this.grow(wanted >>> 0);
           if (hasGrown === 0) this.hasRunOutOfMemory = true;
           return hasGrown;
@@ -156,15 +169,15 @@ export class Lua {
     });
   }
 
+  private functionAt(fn: number): TableFunction {
+    return (this.called[fn] ??= this.emscripten.__indirect_function_table.get(fn) as TableFunction);
+  }
+
   /** Calls a function that may longjmp, following Emscripten's setjmp protocol. */
   private invoke(fn: number, a: number, b: number): void {
     const stack = this.emscripten.stackSave();
     try {
-      const call = (this.called[fn] ??= this.emscripten.__indirect_function_table.get(fn) as (
-        a: number,
-        b: number,
-      ) => void);
-      call(a, b);
+      this.functionAt(fn)(a, b);
     } catch (thrown) {
       if (typeof thrown !== 'number') {
         this.isBroken = true;
@@ -244,6 +257,7 @@ export class Lua {
     const table = this.emscripten.__indirect_function_table;
     const place = table.grow(1);
     table.set(place, fn);
+    this.added.push(fn);
     return place;
   }
 
@@ -266,7 +280,8 @@ export class Lua {
 
   /** Returns the C function at stack index `i`. A native wrapper can call it directly to forward the Lua arguments. */
   nativeAt(state: Address, i: number): Native {
-    return this.emscripten.__indirect_function_table.get(this.api.lua_tocfunction(state, i)) as Native;
+    const fn = this.api.lua_tocfunction(state, i);
+    return (thread) => this.functionAt(fn)(thread);
   }
 
   /** Registers a native function and pushes a Lua closure that calls it. */
@@ -433,8 +448,13 @@ export class Lua {
   collectGarbage(allowedBytes = GARBAGE_BYTES): void {
     if (!this.hasRunOutOfMemory) {
       const threshold = this.liveBytes * GROWTH + allowedBytes;
-      if (this.heldBytes < threshold || this.usedBytes < threshold) return;
+      if (this.u8.length < threshold || this.usedBytes < threshold) return;
     }
+    this.collectAll();
+  }
+
+  collectAll(): void {
+    this.peakBytes = Math.max(this.peakBytes, this.usedBytes);
     this.wasFull = this.hasRunOutOfMemory;
     this.releaseBuffers();
     // Collect repeatedly, because each collection shrinks Lua's string concatenation buffer only by half.
@@ -458,8 +478,36 @@ export class Lua {
     return this.api.lua_gc(this.state, GC_COUNT, 0) * 1024;
   }
 
-  /** Size of the WebAssembly memory, which never shrinks. */
+  /** The part of the WebAssembly memory that may be resident. */
   get heldBytes(): number {
-    return this.u8.length;
+    return Math.max(this.u8.length - (this.freeMemory?.untouchedBytes(this.view) ?? 0), this.peakBytes);
+  }
+
+  /**
+   * WebAssembly memory never shrinks, so this copies the parts that are in use to the same addresses of a new instance.
+   * All Lua state survives. No script may be running. Does nothing if the system refuses a second instance.
+   */
+  releaseFreeMemory(): void {
+    const { api, module, u8 } = this;
+    let next: Emscripten;
+    try {
+      next = new WebAssembly.Instance(module, this.importsOf(module)).exports as unknown as Emscripten;
+      next.memory.grow((u8.length - next.memory.buffer.byteLength) / PAGE);
+    } catch {
+      return;
+    }
+    next.emscripten_stack_init();
+    next.stackRestore(this.stackBase);
+    const table = next.__indirect_function_table;
+    for (const fn of this.added) table.set(table.grow(1), fn);
+    this.mayGrow = false;
+    this.freeMemory = new FreeMemory(api, u8.length);
+    this.mayGrow = true;
+    this.freeMemory.copyRest(u8, new Uint8Array(next.memory.buffer));
+    Object.setPrototypeOf(api, next);
+    this.called = [];
+    this.refreshViews();
+    this.freeMemory.free(api);
+    this.peakBytes = 0;
   }
 }

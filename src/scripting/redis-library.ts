@@ -1,12 +1,14 @@
 /**
  * The `redis` table that scripts use to call commands and change their settings.
  *
- *   redis.call('get', KEYS[1]) ─▶ a Request that points into Lua's memory ─▶ ScriptApi.run ─▶ FromReply ─▶ a value
+ *   redis.call('get', KEYS[1]) ─▶ a Request ─▶ ScriptApi.run ─▶ FromReply ─▶ a value
  *
- * Arguments are not copied: they stay on Lua's stack, and therefore at the same address, until the command completes.
+ * Arguments are copied out of Lua's memory. Commands leave references to their request's buffer in reusable objects,
+ * and one such reference would keep all of Lua's memory from being released.
+ *
  * `redis.call` raises an error reply as a Lua error, while `redis.pcall` returns it as a table.
  */
-import { writeDigits } from '../base/bytes.js';
+import { copyBytes, viewOf, writeDigits } from '../base/bytes.js';
 import { ERRORS } from '../base/errors.js';
 import type { Profile } from '../base/profiles.js';
 import { sha1 } from '../base/sha1.js';
@@ -69,10 +71,16 @@ const SHORT = 1e14;
 const INTEGER_CHARS = 17;
 /** The space for the digits of a command's integer arguments. Integers that do not fit become Lua strings. */
 const DIGITS_BYTES = 1024;
+/** Longer arguments get a buffer of their own. */
+const BUFFER_BYTES = 64 * 1024;
+/** As in a client's request, which ends with CRLF, the last argument is not at the very end of the buffer. */
+const SPARE_BYTES = 2;
 
 export class RedisLibrary {
   observer: ScriptObserver | null = null;
   private readonly request: Request;
+  private readonly buffer = Buffer.allocUnsafeSlow(BUFFER_BYTES + SPARE_BYTES);
+  private readonly bufferView = viewOf(this.buffer);
   private readonly fromReply: FromReply;
   private readonly values: LuaValues;
   private readonly err: number;
@@ -84,7 +92,7 @@ export class RedisLibrary {
     /** Called after each command. */
     private readonly commandOver: () => void,
   ) {
-    this.request = new Request(lua.u8, lua.view);
+    this.request = new Request(this.buffer, this.bufferView);
     this.values = new LuaValues(lua);
     this.err = this.values.name('err');
     this.digits = lua.allocateStatic(DIGITS_BYTES);
@@ -213,12 +221,33 @@ export class RedisLibrary {
       request.push(values.bytes(value), length);
       bytes += length;
     }
-    // The dispatcher computes the request's size from `start`, and times large requests individually. The arguments are
-    // not contiguous here, so choose a `start` that gives the right size.
-    request.start = request.off[count - 1]! + request.len[count - 1]! - bytes;
-    request.buf = lua.u8; // converting numbers may have grown Lua's memory
-    request.view = lua.view;
+    this.copyArguments(state, bytes);
     return null;
+  }
+
+  /** Replaces the request's addresses in Lua's memory with offsets in a buffer. */
+  private copyArguments(state: number, bytes: number): void {
+    const { lua, request } = this;
+    const { off, len, argc } = request;
+    const buf = bytes <= BUFFER_BYTES ? this.buffer : this.allocate(state, bytes);
+    const view = buf === this.buffer ? this.bufferView : viewOf(buf);
+    for (let i = 0, at = 0; i < argc; at += len[i++]!) {
+      copyBytes(buf, view, at, lua.u8, lua.view, off[i]!, len[i]!);
+      off[i] = at;
+    }
+    request.start = 0;
+    request.buf = buf;
+    request.view = view;
+  }
+
+  /** The copy has the same limit as Lua's own memory. A script can exceed it by repeating an argument. */
+  private allocate(state: number, bytes: number): Buffer {
+    try {
+      if (bytes <= this.lua.maxBytes) return Buffer.allocUnsafeSlow(bytes + SPARE_BYTES);
+    } catch (thrown) {
+      if (!(thrown instanceof RangeError)) throw thrown;
+    }
+    return this.lua.raise(state, 'not enough memory');
   }
 
   /** Converts a number argument to a string with full precision. */

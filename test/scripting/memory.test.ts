@@ -134,6 +134,82 @@ test('library state is preserved after a function temporarily allocates 40 MB', 
   expect(server.node.scripting.functions.usedBytes).toBeLessThan(MB);
 });
 
+test("a command's arguments are outside Lua's memory, so that the command cannot keep that memory alive", () => {
+  const server = new TestNode();
+  const sizes: number[] = [];
+  server.node.checks.inspectWith({
+    afterCommand: (request) => void (request.is(0, 'set') && sizes.push(request.buf.buffer.byteLength)),
+  });
+  const script = "redis.call('SET', 'a', 12) redis.call('SET', 'b', ARGV[1]) return #redis.call('GET', 'b')";
+  expect(server.connect().run('EVAL', script, '0', ARGUMENT)).toBe(':300000\r\n');
+  expect(sizes.map((bytes) => bytes < MB)).toEqual([true, true]);
+});
+
+describe('after Lua has needed 100 MB', () => {
+  const STATEFUL = `#!lua name=stateful
+    local kept, resume
+    local function build(byte)
+      local parts, part = {}, string.char(byte):rep(1e3):rep(1e3)
+      for i = 1, 100 do parts[i] = part .. i end
+      return parts
+    end
+    local last = {}
+    redis.register_function('build', function(_, args) local parts = build(args[1]) last = {#parts, ('y'):rep(2e5)} end)
+    redis.register_function('collect', function() build(65) collectgarbage() end)
+    redis.register_function('hide', function() return {hidden = build(65)} end)
+    redis.register_function('keep', function() kept = build(65) end)
+    redis.register_function('drop', function() kept = nil end)
+    redis.register_function('state', function()
+      resume = resume or coroutine.wrap(function() for i = 1, 100 do coroutine.yield(i) end end)
+      local _, failure = pcall(error, 'caught', 0)
+      local json = cjson.encode(cjson.decode('[1.5]'))
+      return ('%d %s %s %s %d'):format(resume(), failure, json, rawget(last, 1) or 0, tonumber(redis.call('INCR', 'n')))
+    end)`;
+
+  function start() {
+    const server = new TestNode();
+    const client = server.connect();
+    const onRelease = (server.node.compaction.onRelease = vi.fn());
+    expect(client.run('FUNCTION', 'LOAD', STATEFUL)).toContain('\nstateful\r');
+    const reported = () => Number(/used_memory_vm_total:(\d+)/.exec(client.cmd('INFO memory'))?.[1]) / MB;
+    const expectRelease = () => {
+      expect(reported()).toBeGreaterThan(90);
+      onRelease.mockClear();
+      for (let i = 0; i < 1000 && onRelease.mock.calls.length === 0; i++) server.advance(1000);
+      expect(onRelease.mock.calls[0]?.[0]).toBeGreaterThan(90 * MB);
+      expect(reported()).toBeLessThan(2);
+    };
+    return { server, client, reported, expectRelease };
+  }
+
+  test('INFO reports the memory of functions until it is released, and libraries keep their state', () => {
+    const { client, expectRelease } = start();
+    for (const [i, call] of ['build 0 65', 'collect 0', 'build 0 0', 'hide 0'].entries()) {
+      client.cmd(`FCALL ${call}`);
+      expectRelease();
+      expect(client.cmd('FCALL state 0')).toContain(`${i + 1} caught [1.5] 100 ${i + 1}`);
+    }
+  });
+
+  test.each(['FCALL drop 0', 'FUNCTION DELETE stateful'])('the data of a library is released by %s', (command) => {
+    const { server, client, expectRelease } = start();
+    client.run('FUNCTION', 'LOAD', LIBRARY);
+    client.cmd('FCALL keep 0');
+    server.advance(1000);
+    client.cmd(command);
+    expectRelease();
+    expect(client.cmd('FCALL count 0')).toBe(':1\r\n');
+  });
+
+  test.each(['return #t', 'return {hidden = t}', 'ARGV[1] = t'])('a script that ends with `%s` releases it', (end) => {
+    const { client, expectRelease } = start();
+    const sha = client.run('SCRIPT', 'LOAD', 'return 7').split('\r\n')[1] ?? '';
+    client.run('EVAL', `local t, s = {}, ('x'):rep(1e3):rep(1e3) for i = 1, 100 do t[i] = s .. i end ${end}`, '0', 'a');
+    expectRelease();
+    expect(client.run('EVALSHA', sha, '0')).toBe(':7\r\n');
+  });
+});
+
 describe('when the Lua interpreter cannot be created', () => {
   const CANNOT_CREATE = /^-ERR Cannot create the Lua interpreter: Out of memory/;
 

@@ -16,12 +16,8 @@ const LUA_BYTES = 1024 * 1024 * 1024;
  * cluster node timeout. A script that has written has no limit.
  */
 const HARD_LIMIT_MS = 10_000;
-/**
- * WebAssembly memory never shrinks, so a Lua instance of at least this size is replaced if most of its memory is
- * unused.
- */
-const REPLACE_ABOVE_BYTES = 64 * 1024 * 1024;
-const USED_SHARE = 4;
+/** From this size on, INFO reports all the memory that Lua holds, and unused memory is released. */
+export const LARGE_BYTES = 64 * 1024 * 1024;
 const STACK_OVERFLOW = 'ERR the script was aborted because it overflowed the process stack';
 
 export interface Engine {
@@ -103,6 +99,13 @@ export function causeOfBreak({ lua }: Engine, thrown: unknown): string | null {
   return isExhaustion ? STACK_OVERFLOW : null;
 }
 
-export function isWorthReplacing({ lua }: Engine): boolean {
-  return lua.heldBytes >= REPLACE_ABOVE_BYTES && lua.usedBytes * USED_SHARE < lua.heldBytes;
+export function reportedBytes(engine: Engine | null): number {
+  if (engine === null) return 0;
+  const { heldBytes, usedBytes } = engine.lua;
+  return heldBytes >= LARGE_BYTES ? heldBytes : usedBytes;
+}
+
+/** Call this when an instance is given up. An idle process would not collect its memory for a long time. */
+export function noteRelease(node: Node, heldBytes = 0): void {
+  if (heldBytes >= LARGE_BYTES) node.compaction.onRelease(heldBytes);
 }

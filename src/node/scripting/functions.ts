@@ -16,7 +16,7 @@ import { Registration, type Registered } from '../../scripting/registration.js';
 import type { Program } from '../../scripting/script-cache.js';
 import type { Node } from '../node.js';
 import type { Calls, RunContext } from './calls.js';
-import { causeOfBreak, type Engine, makeEngine } from './engine.js';
+import { causeOfBreak, type Engine, LARGE_BYTES, makeEngine, noteRelease, reportedBytes } from './engine.js';
 import { acceptsKeyLocking } from './key-locks.js';
 import { NodeScriptApi } from './script-api.js';
 
@@ -33,6 +33,8 @@ const LOAD_LIMIT_MS: Readonly<Record<LibrarySource, number>> = {
   'function-restore': 10_000,
   trusted: Number.POSITIVE_INFINITY,
 };
+/** The least number of ticks between two searches for unused memory. */
+const MIN_PAUSE_TICKS = 10;
 const LF = 10;
 
 export interface NamedFunction extends Program, Omit<Registered, 'chunk'> {
@@ -50,6 +52,9 @@ export class Functions implements LibraryCompiler {
   private readonly byLibrary = new Map<Library, readonly NamedFunction[]>();
   /** Libraries that are stored, but whose code has not run in the current Lua instance. */
   private readonly pending = new Set<Library>();
+  /** True if Lua has run, or a library was deleted, since the last search for unused memory. */
+  private mayHaveGarbage = false;
+  private pauseTicks = 0;
 
   constructor(
     private readonly node: Node,
@@ -156,6 +161,7 @@ export class Functions implements LibraryCompiler {
     this.byLibrary.delete(library);
     this.pending.delete(library);
     this.engineOrNone?.lua.expectGarbage();
+    this.mayHaveGarbage = true;
   }
 
   /** Runs a library's code once. Returns the functions that it registered, or an error message. */
@@ -206,6 +212,7 @@ export class Functions implements LibraryCompiler {
   /** Returns the engine for functions, creating it on first use. Returns an error message if creation fails. */
   engine(): FunctionEngine | string {
     this.engineOrNone?.lua.collectGarbage(); // frees deleted libraries
+    this.mayHaveGarbage = true;
     if (this.engineOrNone !== null) return this.engineOrNone;
     const api = new NodeScriptApi(this.node, this.calls, this.context);
     const engine = makeEngine(this.node, api, 'functions', ({ lua, interpreter, library }) => {
@@ -231,14 +238,39 @@ export class Functions implements LibraryCompiler {
     for (const library of this.byLibrary.keys()) this.pending.add(library);
     this.byLibrary.clear();
     this.byName.clear();
+    noteRelease(this.node, this.engineOrNone?.lua.heldBytes);
     this.engineOrNone = null;
   }
 
   releaseIfUnused(): void {
-    if (this.engineOrNone !== null && this.byLibrary.size === 0) this.engineOrNone = null;
+    if (this.engineOrNone !== null && this.byLibrary.size === 0) this.discardEngine();
+  }
+
+  /** Called ten times a second while no script runs. */
+  tick(): void {
+    this.releaseIfUnused();
+    if (this.engineOrNone === null) return;
+    if (this.pauseTicks > 0) this.pauseTicks--;
+    else if (this.mayHaveGarbage) this.releaseMemory(this.engineOrNone);
+  }
+
+  private releaseMemory({ lua, interpreter }: Engine): void {
+    const { heldBytes } = lua;
+    this.mayHaveGarbage = false;
+    if (heldBytes < LARGE_BYTES) return;
+    const startCpuMs = interpreter.cpuMs();
+    interpreter.drop(); // The thread still refers to the last result.
+    lua.collectAll();
+    const isMostlyFree = lua.usedBytes * 2 < heldBytes;
+    if (isMostlyFree) {
+      lua.releaseFreeMemory();
+      noteRelease(this.node, heldBytes);
+    }
+    // This work takes at most 10% of the time, or 1% while a library really needs the memory.
+    this.pauseTicks = Math.max(MIN_PAUSE_TICKS, (interpreter.cpuMs() - startCpuMs) / (isMostlyFree ? 10 : 1));
   }
 
   get usedBytes(): number {
-    return this.engineOrNone?.lua.usedBytes ?? 0;
+    return reportedBytes(this.engineOrNone);
   }
 }

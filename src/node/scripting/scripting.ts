@@ -32,7 +32,7 @@ import { Calls, type RunContext } from './calls.js';
 import { type Conditions, CurrentConditions } from './conditions.js';
 import { DebugForks } from './debug-fork.js';
 import { DebugSession, MAX_DEBUG_INPUT_BYTES } from './debug-session.js';
-import { causeOfBreak, type Engine, isWorthReplacing, makeEngine } from './engine.js';
+import { causeOfBreak, type Engine, LARGE_BYTES, makeEngine, noteRelease, reportedBytes } from './engine.js';
 import { Functions } from './functions.js';
 import { acceptsKeyLocking, KeyLocks } from './key-locks.js';
 import { refusalOf } from './preconditions.js';
@@ -45,6 +45,8 @@ const SLICE_MS = 50;
  * long, unless another command of its transaction may write.
  */
 const GRACE_MS = 500;
+/** A generous estimate of the Lua memory that a compiled script needs for each byte of its source. */
+const COMPILED_PER_BYTE = 16;
 const CHUNK_NAME = '@user_script';
 const DIGEST_LENGTH = 40;
 /** Index of the first key argument. */
@@ -215,7 +217,7 @@ export class Scripting implements ScriptingApi {
   flushScripts(): void {
     this.cache.clear();
     this.evictable.clear();
-    this.engine = null;
+    this.discardEngine();
   }
 
   // ── execution ─────────────────────────────────────────────────────────────
@@ -541,6 +543,7 @@ export class Scripting implements ScriptingApi {
    * its own reference to the old engine.
    */
   private discardEngine(): void {
+    noteRelease(this.node, this.engine?.lua.heldBytes);
     this.engine = null;
     this.cache.forgetChunks();
   }
@@ -558,13 +561,14 @@ export class Scripting implements ScriptingApi {
   /** Called ten times a second. */
   tick(): void {
     if (this.running !== null) return;
-    if (this.engine !== null && isWorthReplacing(this.engine)) this.discardEngine();
-    this.functions.releaseIfUnused();
+    // WebAssembly memory never shrinks.
+    if ((this.engine?.lua.heldBytes ?? 0) >= LARGE_BYTES + this.cache.bytes * COMPILED_PER_BYTE) this.discardEngine();
+    this.functions.tick();
   }
 
   /** Statistics for INFO memory. */
   get usage(): { lua: number; scripts: number; count: number } {
-    return { lua: this.engine?.lua.usedBytes ?? 0, scripts: this.cache.bytes, count: this.cache.size };
+    return { lua: reportedBytes(this.engine), scripts: this.cache.bytes, count: this.cache.size };
   }
 }
 
