@@ -150,6 +150,18 @@ test.each<Record<string, (n: number) => string[]>>([
     suggestions: (n) => [`FT.SUGADD K word${n} 1`],
     array: (n) => [`ARSET K ${n} v`],
   },
+  {
+    field: (n) => [`HSET K name ann history ${numbers(0, n)}`],
+    besideExpiring: (n) => [`HSET K history ${numbers(0, n)}`, `HSETEX K EX 600 FIELDS 1 f${n} 1`],
+    listElement: (n) => ['DEL K', `RPUSH K head ${numbers(0, n)}`],
+    member: (n) => ['DEL K', `SADD K ${numbers(0, n)}`],
+    scored: (n) => ['DEL K', `ZADD K 1 ${numbers(0, n)}`],
+    arrayElement: (n) => [`ARSET K 500 ${numbers(0, n)}`],
+    entry: (n) => [`XADD K MAXLEN 1 * history ${numbers(0, n)}`],
+    trimmedFirst: (n) => ['XADD K * a 1', ...(n === 1 ? ['XTRIM K MAXLEN 0'] : [])],
+    trimmedLater: (n) => ['XADD K * a 1', ...(n === 20 ? ['XTRIM K MAXLEN 1000'] : [])],
+    noLongerTrimmed: (n) => [`XADD K ${n < 15 ? 'MAXLEN 1000 ' : ''}* a 1`],
+  },
 ])('a growing value of any type is a leak %#', async (programs) => {
   expect(await leakingKeys(programs)).toEqual(Object.keys(programs).sort());
 });
@@ -172,6 +184,17 @@ test('a value of any type that has a limit is no leak', async () => {
   const leaking = await leakingKeys({
     capped: () => ['XADD K NOMKSTREAM MAXLEN ~ 10000 * a 1', 'XADD K maxlen ~ 10000 * a 1'],
     trimmed: () => ['XADD K * a 1', 'XTRIM K MINID ~ 5'],
+    trimmedSometimes: (n) => ['XADD K * a 1', ...(n % 13 === 0 ? ['XTRIM K MAXLEN 1000'] : [])],
+    fieldCounters: (n) => numbers(0, 20).map((i) => `HINCRBY K f${i} ${Math.round(1.5 ** n)}`),
+    listCounters: (n) => [
+      'DEL K',
+      `RPUSH K ${Array(20)
+        .fill(Math.round(1.5 ** n))
+        .join(' ')}`,
+    ],
+    replacedField: (n) => [`HSET K f ${'x'.repeat(n % 2 === 0 ? n * 10 : 5)}`],
+    expiringField: (n) => ['HSET K kept 1', `HSETEX K EX 600 FIELDS 1 history ${numbers(0, n)}`],
+    lastMessages: (n) => [`LPUSH K ${'x'.repeat(n % 3 === 0 ? n * 10 : 5)}`, 'LTRIM K 0 4'],
     inScript: () => [`EVAL redis.call('xadd',KEYS[1],'MAXLEN','~',1e4,'*','a',1) 1 K`],
     consumed: (n) =>
       withGroup(n, `XADD K ${n} a 1`, 'XREADGROUP GROUP g c STREAMS K >', `XACK K g ${n}`, `XDEL K ${n}`),

@@ -12,7 +12,10 @@ const ENTRY_ID = /^(\*|\d+(-(\d+|\*))?)$/;
 type Use = 'trimmed' | 'bitmap';
 
 export class KeyUses {
-  private readonly uses = new Set<string>();
+  /** The number of the current run. */
+  run = 0;
+  /** The runs in which each use occurred. */
+  private readonly uses = new Map<string, Set<number>>();
   private readonly stops = new Map<Node, () => void>();
 
   watch(node: Node): void {
@@ -21,14 +24,22 @@ export class KeyUses {
       afterCommand: (request, client) => {
         const use = useOf(node, request);
         if (use === null) return;
-        this.uses.add(`${use} ${client.database} ${Buffer.from(request.bytes(1)).toString('latin1')}`);
+        const id = `${use} ${client.database} ${Buffer.from(request.bytes(1)).toString('latin1')}`;
+        this.uses.set(id, (this.uses.get(id) ?? new Set<number>()).add(this.run));
       },
     });
     this.stops.set(node, stop);
   }
 
-  has(use: Use, database: number, name: string): boolean {
-    return this.uses.has(`${use} ${database} ${name}`);
+  isBitmap(database: number, name: string): boolean {
+    return this.uses.has(`bitmap ${database} ${name}`);
+  }
+
+  /** True if several runs have trimmed the stream, and the next trim is not long overdue. */
+  keepsTrimming(database: number, name: string): boolean {
+    const runs = [...(this.uses.get(`trimmed ${database} ${name}`) ?? [])];
+    const longestGap = runs.reduce((longest, run, i) => Math.max(longest, run - (runs[i - 1] ?? 0)), 0);
+    return runs.length > 1 && this.run - runs.at(-1)! <= 2 * longestGap;
   }
 
   close(): void {

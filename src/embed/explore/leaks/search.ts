@@ -79,6 +79,7 @@ export class LeakSearch {
       if (suspects().length === 0) break;
       await pause(ms);
       samples[samples.length - 1] = await this.sample(listeners);
+      samples.at(-1)!.ignoreTrimmedEntries();
     }
     return suspects()
       .filter((growth) => growth.counts.at(-1)! < (before.get(ruleFor(growth)) ?? 0))
@@ -91,6 +92,7 @@ export class LeakSearch {
     let variation: Variation | undefined;
     for (let n = 1; n <= this.runs; n++) {
       const run = new Run(null);
+      this.uses.run = n;
       target.checkOwned();
       target.setFilter((node, request, client) => {
         this.uses.watch(node);
@@ -115,6 +117,7 @@ export class LeakSearch {
       if (variation?.keys.size) variation.observe(await this.sample(listeners, variation.keys));
       if (first && second) variation ??= new Variation(first, second, this.runs - n);
     }
+    for (const sample of this.samples) sample.ignoreTrimmedEntries();
     variation?.removeVarying(this.samples[1]!); // a count that is missing from one sample does not rise
   }
 

@@ -6,12 +6,10 @@ import { LENGTH_COMMANDS } from '../length-commands.js';
 export interface Size {
   readonly resource: 'elements' | 'bytes';
   readonly count: number;
-}
-
-interface Limits {
-  readonly isTrimmed: boolean;
-  /** True if any hash of the server has a field with a TTL. */
-  readonly hasFieldTtls: boolean;
+  /** Only the sizes of the same part of a key are compared. */
+  readonly part?: string;
+  /** The part of a stream's count that trimming can remove. */
+  readonly entries?: number;
 }
 
 export const NO_TTL = -1;
@@ -23,48 +21,77 @@ const COUNT_COMMANDS: Readonly<Record<string, string>> = {
   vectorset: 'VCARD',
 };
 
+/** The command that reads all elements, without the key. */
+const READ_COMMANDS: Readonly<Record<string, readonly string[]>> = {
+  array: ['ARSCAN', '0', '18446744073709551614'],
+  list: ['LRANGE', '0', '-1'],
+  set: ['SMEMBERS'],
+  stream: ['XRANGE', '-', '+'],
+  zset: ['ZRANGE', '0', '-1'],
+};
+/** A number grows by a digit now and then, and many numbers together would look like a leak. */
+const NUMBER = /^-?[\d.]{1,24}$/;
+
 /**
- * Returns null for a value of bounded size: a sketch, a top-k list, a t-digest, and the cases below. Returns 'expires'
- * for a hash whose fields all have a TTL.
+ * Returns no size for a bounded value: a sketch, a top-k list, a t-digest, and the cases below. Returns 'expires' for a
+ * hash whose fields all have a TTL. `hasFieldTtls` is true if any hash of the server has a field with a TTL.
  */
-export async function sizeOf(runner: CommandRunner, key: Buffer, limits: Limits): Promise<Size | 'expires' | null> {
-  const ask = (command: string, ...args: number[]): Promise<Reply> => runner.execute([command, key, ...args]);
+export async function sizesOf(runner: CommandRunner, key: Buffer, hasFieldTtls: boolean): Promise<Size[] | 'expires'> {
+  const ask = (command: string, ...args: (number | string)[]): Promise<Reply> =>
+    runner.execute([command, key, ...args]);
   const elements = (count: unknown): Size => ({ resource: 'elements', count: Number(count) });
   const type = bytesOf(await ask('TYPE'));
+  // The number of elements is the part, so that a collection that gains elements is not reported twice.
+  const contents = async (): Promise<Size[]> => {
+    if (!(type in READ_COMMANDS)) return [];
+    const [command, ...args] = READ_COMMANDS[type]!;
+    const all = listOf(await ask(command!, ...args));
+    const values = type === 'stream' ? all.map((entry) => listOf(entry)[1]!) : all;
+    return [{ resource: 'bytes', count: textBytesOf(values), part: String(all.length) }];
+  };
   switch (type) {
     case 'string': {
       const [head, length] = await Promise.all([ask('GETRANGE', 0, 3), ask('STRLEN')]);
-      return bytesOf(head) === 'HYLL' ? null : { resource: 'bytes', count: Number(length) }; // a HyperLogLog
+      return bytesOf(head) === 'HYLL' ? [] : [{ resource: 'bytes', count: Number(length) }]; // a HyperLogLog
     }
     case 'hash': {
-      if (!limits.hasFieldTtls) return elements(await ask('HLEN'));
-      const fields = listOf(await ask('HKEYS')) as readonly Buffer[];
+      const pairs = listOf(await ask('HGETALL')) as readonly Buffer[];
+      const fields = pairs.filter((_, i) => i % 2 === 0);
       if (fields.length === 0) return 'expires';
-      const ttls = listOf(await runner.execute(['HPTTL', key, 'FIELDS', fields.length, ...fields]));
-      const count = ttls.filter((ttl) => Number(ttl) === NO_TTL).length;
-      return count === 0 ? 'expires' : elements(count);
+      const ttls = hasFieldTtls ? listOf(await runner.execute(['HPTTL', key, 'FIELDS', fields.length, ...fields])) : [];
+      const values = fields
+        .map((field, i): Size => ({ resource: 'bytes', count: textBytesOf(pairs[2 * i + 1]!), part: bytesOf(field) }))
+        .filter((_, i) => Number(ttls[i] ?? NO_TTL) === NO_TTL);
+      return values.length === 0 ? 'expires' : [elements(values.length), ...values.filter(({ count }) => count > 0)];
     }
     case 'ReJSON-RL':
-      return { resource: 'bytes', count: bytesOf(await ask('JSON.GET')).length };
+      return [{ resource: 'bytes', count: bytesOf(await ask('JSON.GET')).length }];
     case 'stream': {
       // Trimming removes neither groups, nor their consumers, nor the entries that they have not acknowledged.
-      let count = limits.isTrimmed ? 0 : Number(await ask('XLEN'));
+      const entries = Number(await ask('XLEN'));
+      let count = entries;
       for (const group of listOf(await runner.execute(['XINFO', 'GROUPS', key])))
         count += 1 + fieldOf(group, 'consumers') + fieldOf(group, 'pending');
-      return elements(count);
+      return [{ ...elements(count), entries }, ...(await contents())];
     }
     case 'TSDB-TYPE': {
       const info = await ask('TS.INFO');
-      return fieldOf(info, 'retentionTime') > 0 ? null : elements(fieldOf(info, 'totalSamples'));
+      return fieldOf(info, 'retentionTime') > 0 ? [] : [elements(fieldOf(info, 'totalSamples'))];
     }
     case 'MBbloom--':
     case 'MBbloomCF': {
       const info = await ask(type === 'MBbloomCF' ? 'CF.INFO' : 'BF.INFO');
-      return fieldOf(info, 'Expansion rate') > 0 ? elements(fieldOf(info, 'Number of items inserted')) : null;
+      return fieldOf(info, 'Expansion rate') > 0 ? [elements(fieldOf(info, 'Number of items inserted'))] : [];
     }
     default:
-      return type in COUNT_COMMANDS ? elements(await ask(COUNT_COMMANDS[type]!)) : null;
+      return type in COUNT_COMMANDS ? [elements(await ask(COUNT_COMMANDS[type]!)), ...(await contents())] : [];
   }
+}
+
+/** Adds up the lengths of the strings that are not numbers. */
+function textBytesOf(reply: Reply): number {
+  if (Array.isArray(reply)) return reply.reduce((sum: number, each) => sum + textBytesOf(each), 0);
+  return Buffer.isBuffer(reply) && !NUMBER.test(reply.toString('latin1', 0, 32)) ? reply.length : 0;
 }
 
 function fieldOf(reply: Reply, name: string): number {

@@ -3,7 +3,7 @@ import { keyCountsOf, parseInfo } from '../../../client/info.js';
 import { patternsOf } from '../../check/key-patterns.js';
 import { applicationClients, bytesOf, type CommandRunner, listOf } from '../../connection.js';
 import type { KeyUses } from './key-uses.js';
-import { NO_TTL, sizeOf } from './sizes.js';
+import { NO_TTL, sizesOf } from './sizes.js';
 
 export const RESOURCES = {
   keys: { title: 'Keys without a TTL', advice: 'Delete them, or give them a TTL.' },
@@ -41,6 +41,7 @@ export class Usage {
   /** The IDs of the groups that measure a bitmap. */
   readonly bitmaps = new Set<string>();
   private hasFieldTtls = false;
+  private readonly streams: { id: string; database: number; name: string; entries: number }[] = [];
 
   constructor(
     private readonly uses: KeyUses,
@@ -48,13 +49,21 @@ export class Usage {
     private readonly onlyKeys?: ReadonlySet<string>,
   ) {}
 
-  add(resource: Resource, name: string, count = 1, database = 0): void {
-    const pattern = patternsOf([{ name, slot: null }])[0]!;
-    // Sizes are counted per key. Otherwise each leaked hash would be reported twice.
-    const id = isPerKey(resource) ? `${resource} ${database} ${name}` : `${resource} ${pattern}`;
-    if (!this.groups.has(id)) this.groups.set(id, { resource, pattern, example: name, count: 0 });
-    this.groups.get(id)!.count += count;
-    if (resource === 'bytes' && this.uses.has('bitmap', database, name)) this.bitmaps.add(id);
+  add(resource: Resource, name: string, count = 1): void {
+    const pattern = patternOf(name);
+    this.addTo(`${resource} ${pattern}`, { resource, pattern, example: name, count });
+  }
+
+  private addTo(id: string, group: Group): void {
+    const known = this.groups.get(id);
+    if (known === undefined) this.groups.set(id, group);
+    else known.count += group.count;
+  }
+
+  /** Call this once, after the last run. Only then is it known which streams the application keeps trimming. */
+  ignoreTrimmedEntries(): void {
+    for (const { id, database, name, entries } of this.streams)
+      if (this.uses.keepsTrimming(database, name)) this.groups.get(id)!.count -= entries;
   }
 
   /** Changes the selected database of `runner`. */
@@ -88,14 +97,20 @@ export class Usage {
   private async addKey(runner: CommandRunner, database: number, key: Buffer): Promise<void> {
     const name = bytesOf(key);
     if (this.onlyKeys?.has(name) === false || Number(await runner.execute(['PTTL', key])) !== NO_TTL) return;
-    const limits = { isTrimmed: this.uses.has('trimmed', database, name), hasFieldTtls: this.hasFieldTtls };
-    const size = await sizeOf(runner, key, limits).catch((error: Error) => {
+    const sizes = await sizesOf(runner, key, this.hasFieldTtls).catch((error: Error) => {
       if (!KEY_CHANGED.test(error.message)) throw error;
-      return null;
+      return [];
     });
-    if (size === 'expires') return;
+    if (sizes === 'expires') return;
     this.add('keys', name);
-    if (size !== null) this.add(size.resource, name, size.count, database);
+    const pattern = patternOf(name);
+    for (const { resource, count, part = '', entries } of sizes) {
+      // Sizes are counted per key. Otherwise each leaked hash would be reported twice.
+      const id = `${resource} ${database} ${name.length} ${name} ${part}`;
+      this.addTo(id, { resource, pattern, example: name, count });
+      if (resource === 'bytes' && this.uses.isBitmap(database, name)) this.bitmaps.add(id);
+      if (entries !== undefined) this.streams.push({ id, database, name, entries });
+    }
   }
 
   private async addChannels(runner: CommandRunner, prefix: '' | 'SHARD'): Promise<void> {
@@ -104,4 +119,8 @@ export class Usage {
     for (const [i, channel] of channels.entries())
       this.add('subscriptions', bytesOf(channel), Number(counts[2 * i + 1]));
   }
+}
+
+function patternOf(name: string): string {
+  return patternsOf([{ name, slot: null }])[0]!;
 }
