@@ -2,7 +2,7 @@
  * The managed services: each is a profile, chosen by the engine's version, with the rules below on top.
  *
  * No real service was measured, so a row claims only what its source shows. A source is a page of AWS' ElastiCache
- * guide (https://docs.aws.amazon.com/AmazonElastiCache/latest/dg/NAME.html), or a GitHub issue.
+ * guide (https://docs.aws.amazon.com/AmazonElastiCache/latest/dg/NAME.html), or a GitHub issue or pull request.
  */
 import { ERRORS } from '../errors.js';
 import type { ProfileName } from '../profiles.js';
@@ -181,6 +181,8 @@ const RULES: readonly Rule[] = [
     ...documented('engine-versions') },
   { name: 'search', only: NODES, since: '8.2', kind: 'module', module: 'search', summary: 'includes Search',
     ...documented('engine-versions') },
+  { name: 'serverless-search', only: SERVERLESS, since: '9.0', kind: 'module', module: 'search',
+    summary: 'includes Search', ...documented('aws/agent-toolkit-for-aws#710', '2026-11') },
 ];
 
 export function allRules(): readonly Rule[] {

@@ -273,7 +273,9 @@ test.each([
   ['elasticache',            [8, 1], '8.1 valkey-9 json,bloom'],
   ['elasticache',            [7, 1], '7.1 redis-7.0 json'],
   ['elasticache',            [7, 4], null],
-  ['elasticache-serverless', [],     '9.1 valkey-9 json,bloom'],
+  ['elasticache-serverless', [],     '9.1 valkey-9 json,bloom,search'],
+  ['elasticache-serverless', [9, 0], '9.0 valkey-9 json,bloom,search'],
+  ['elasticache-serverless', [8],    '8.2 valkey-9 json,bloom'],
   ['elasticache-serverless', [6],    null],
 ] as const)('%s with the version %j is %s', (name, version, expected) => {
   const found = findService(name, version);
