@@ -230,7 +230,7 @@ describe.skipIf(isWindows).concurrent('a development server', () => {
     const script = `const dev = require(process.argv[1]);
       (async () => {
         for (const [name, allowInProduction] of [['redisUrl'], ['restCredentials', false], ['redisUrl', 'false']])
-          await dev[name]({ dir: 'refused', allowInProduction }).then(console.log, (error) => console.log(error.message));
+          await dev[name]({ dir: 'refused', allowInProduction }).catch((error) => error.message).then(console.log);
         console.log(await dev.redisUrl({ dir: 'allowed', allowInProduction: true }));
         await dev.redisUrl({ dir: 'allowed' }).then(console.log, (error) => console.log(error.message));
       })()`;
