@@ -4,7 +4,7 @@
  */
 import { resolve } from 'node:path';
 import type { Endpoint } from '../tools/net/access.js';
-import { type Finding, wrong } from '../tools/doctor/finding.js';
+import { type Finding, hint, wrong } from '../tools/doctor/finding.js';
 import { inspectAll } from '../tools/doctor/inspect.js';
 import { ClusterDirectory, type ClusterDescription } from '../tools/up/cluster-directory.js';
 import { membersThatLeft } from '../tools/up/recovery/nodes-conf.js';
@@ -21,6 +21,8 @@ import { currentShell, formatCommand } from './cluster/shell-command.js';
 import { printable } from './key-text.js';
 import { type Diagnosis, diagnoseEndpoints } from './sentinel/doctor.js';
 import type { Terminal } from './terminal.js';
+import { describeInForce, describeUnapplied, driftOf } from './deployment/drift.js';
+import { selectionOf } from './deployment/selection.js';
 
 const OPTIONS = {
   ...SERVER_OPTIONS,
@@ -88,8 +90,10 @@ async function inspect(options: DoctorOptions, terminal: Terminal, root: string)
     .map(({ port }) => ({ address: { host: LOCALHOST, port }, key: credentials }));
   const nodes = await discoverNodes(clusterDir, description);
   for (const { connection } of nodes) connection?.close();
-  if (!(await isDown(nodes, members)))
-    return withLocalAdvice(await examine([...endpoints, ...members], terminal), nodes);
+  if (!(await isDown(nodes, members))) {
+    const { checked, findings } = withLocalAdvice(await examine([...endpoints, ...members], terminal), nodes);
+    return { checked, findings: [...driftFindings(clusterDir, options), ...findings] };
+  }
   const finding = clusterDownFinding(clusterDir, description);
   if (endpoints.length === 0) return { checked: 0, findings: [finding] };
   const { checked, findings } = await examine(endpoints, terminal);
@@ -116,6 +120,17 @@ function withLocalAdvice({ checked, findings }: Diagnosis, nodes: readonly Disco
     return { ...finding, remedy: finding.remedy.replace(start, 'run "sextet up" to restart it') };
   };
   return { checked, findings: findings.map(advise) };
+}
+
+function driftFindings({ path }: ClusterDirectory, options: DoctorOptions): Finding[] {
+  const deployment = selectionOf(options)?.deployments.find((one) => resolve(one.options.dir) === path);
+  if (deployment === undefined) return [];
+  const drift = driftOf(deployment);
+  const [unapplied, inForce] = [describeUnapplied(drift), describeInForce(drift)];
+  return [
+    ...(unapplied === null ? [] : [wrong(unapplied, 'run "sextet up" to apply that')]),
+    ...(inForce === null ? [] : [hint(inForce, 'set these keys in sextet.toml, so that every checkout has them')]),
+  ].map((finding) => ({ ...finding, at: [] }));
 }
 
 function clusterDownFinding(clusterDir: ClusterDirectory, { members }: ClusterDescription): Finding {

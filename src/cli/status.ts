@@ -16,10 +16,11 @@ import { atMostOneAddress, targetOf } from './admin/target.js';
 import { localAccessOf, withGuiAdvice } from './cluster/gui-advice.js';
 import { restStatusOf } from './cluster/local-rest.js';
 import { currentShell, formatCommand } from './cluster/shell-command.js';
-import { type Status, statusJson, statusOf, statusText, withProxy } from './cluster/status-report.js';
+import { type Status, statusJson, statusOf, statusText, withDrift, withProxy } from './cluster/status-report.js';
 import { watch } from './cluster/watch.js';
 import { NO_COLOR_OPTION } from './common-options.js';
-import { deploymentsOf } from './deployment/selection.js';
+import { driftOf } from './deployment/drift.js';
+import { type Deployment, deploymentsOf } from './deployment/selection.js';
 import { namedServer, SERVER_OPTIONS, type Server, type ServerOptions } from './endpoints.js';
 import {
   developmentOf,
@@ -110,14 +111,17 @@ async function sourcesOf(options: StatusOptions, terminal: Terminal, root: strin
   if (!options.json) mentionDevelopment('status', options, terminal, root);
   mentionStrays(options, terminal, root);
   return Promise.all(
-    deploymentsOf(options).map(({ name, options: own }) =>
-      name === null ? sourceOf(null, own) : deploymentSource(name, own, root),
+    deploymentsOf(options).map((deployment) =>
+      deployment.name === null
+        ? sourceOf(null, deployment.options)
+        : deploymentSource(deployment.name, deployment, root),
     ),
   );
 }
 
 /** A deployment that has never started counts as down, so that it does not hide the others. */
-function deploymentSource(name: string, options: StatusOptions, root: string): Source {
+function deploymentSource(name: string, deployment: Deployment<StatusOptions>, root: string): Source {
+  const { options } = deployment;
   const { path, displayPath } = new ClusterDirectory(options.dir);
   const read = async (): Promise<Status> => {
     const status = await readStatus(await targetOf(null, options, root), root);
@@ -125,7 +129,8 @@ function deploymentSource(name: string, options: StatusOptions, root: string): S
     return { ...status, problems: status.problems.map((text) => text.replace(/"sextet node \w+/, `$& ${name}`)) };
   };
   const upCommand = formatCommand(currentShell(root), 'up', path);
-  return { name, upCommand, read: () => read().catch((error) => downStatus(displayPath, error)) };
+  const readOrDown = (): Promise<Status> => read().catch((error) => downStatus(displayPath, error));
+  return { name, upCommand, read: async () => withDrift(await readOrDown(), driftOf(deployment), upCommand) };
 }
 
 /** Prints the status of a data directory and returns the exit code. */

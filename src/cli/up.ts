@@ -6,59 +6,52 @@
  *    nodes are running detached             ─▶ restart the stopped nodes
  *    no node is running                     ─▶ start the cluster
  *
- * With sextet.toml, it first checks and claims every deployment, and then starts them side by side.
+ * With sextet.toml, it first applies the edits of the file (deployment/apply.ts). It then claims every deployment, and
+ * starts them side by side.
  */
 import { resolve } from 'node:path';
-import { type DeploymentSpec, wantsProxy, wantsRest } from '../deploy/spec.js';
-import { DEFAULT_PORTS } from '../deploy/defaults.js';
+import { isDeepStrictEqual } from 'node:util';
 import { type ServerCommand, serverCommand } from '../deploy/spawn.js';
-import { formatAddress } from '../client/address.js';
 import { QUORUM_DIRECTIVES } from '../client/durability.js';
-import { startCluster, type RunningCluster, type StartOptions } from '../tools/up/cluster.js';
-import { ClusterDirectory, DEFAULT_DEV_DIR } from '../tools/up/cluster-directory.js';
-import { exposureSettings } from '../deploy/exposure.js';
+import { startCluster, type RunningCluster } from '../tools/up/cluster.js';
+import { ClusterDirectory } from '../tools/up/cluster-directory.js';
 import { recordHomePort } from '../tools/up/home-ports.js';
 import { describeTakenPort } from '../tools/up/port-owner.js';
 import type { Progress } from '../tools/up/manager.js';
-import { PRIMARIES_FOR_FAILOVER } from '../tools/plan.js';
-import { LOCALHOST } from '../deploy/ports.js';
 import { membersThatLeft } from '../tools/up/recovery/nodes-conf.js';
-import { NO_MODULES, NO_RELEASE, NO_SERVICE, type Setting } from '../deploy/redis-conf.js';
-import type { DirectoryClaim } from '../tools/running/directory-claim.js';
+import { canonical, type DirectoryClaim } from '../tools/running/directory-claim.js';
+import { acquireLock } from '../tools/running/named-lock.js';
+import { until } from '../tools/wait.js';
 import { killOrphans, orphansOf } from '../tools/running/orphans.js';
 import { claimOrDelegate, restartDetachedNodes } from '../tools/running/restart.js';
-import { PRIMARY_NAME, sentinelsOf } from '../tools/sentinel/local.js';
-import { counted, firstFew, UserError } from '../tools/user-error.js';
+import { counted, UserError } from '../tools/user-error.js';
 import { DIR_OPTION, NO_COLOR_OPTION } from './common-options.js';
 import { flagOf, flagOption, GIVEN, type ParsedOptions, type Subcommand } from './subcommand.js';
 import { warnIfUnprotected } from './cluster/exposure-options.js';
 import { ForegroundSupervisor } from './cluster/foreground.js';
-import {
-  checkRestOptions,
-  describeRest,
-  planRest,
-  type RestPlan,
-  restStatusOf,
-  saveRest,
-} from './cluster/local-rest.js';
+import { describeRest, planRest, type RestPlan, restStatusOf, saveRest } from './cluster/local-rest.js';
 import { unmetOptions } from './cluster/running-options.js';
 import { catchStopSignals, onParentExit } from './cluster/stop-request.js';
-import { connectionExamples } from './cluster/connection-examples.js';
 import { currentShell, formatCommand } from './cluster/shell-command.js';
-import { clusterTable } from './cluster/cluster-table.js';
-import { FILE_NAME } from './deployment/file.js';
-import { specIn } from './deployment/layout.js';
-import { serviceIn } from './deployment/like.js';
 import { DEPLOYMENT_OPTIONS } from './deployment/options.js';
-import { forgetsShape, type Removal, withRemoval } from './deployment/removed-keys.js';
-import { type Deployment, deploymentsOf, located, noDeploymentArgs, selectionOf } from './deployment/selection.js';
+import {
+  applyShape,
+  checkEdits,
+  hasEdits,
+  hasRunningNodes,
+  mustRestart,
+  snapshotCleanupFor,
+  resume,
+  stopForRestart,
+} from './deployment/apply.js';
+import { type Job, jobOf, labelled, labelOf, settingsOf } from './deployment/job.js';
+import { deploymentsOf, located, noDeploymentArgs, selectionOf } from './deployment/selection.js';
 import { applyProxyOptions, stopLocalProxy } from './proxy/local.js';
-import { directoryOf, mentionStrays } from './servers.js';
+import { mentionStrays } from './servers.js';
 import { printLocalStatus } from './status.js';
 import type { Terminal } from './terminal.js';
 import { completeChange } from '../tools/up/pending-change.js';
-import type { Layout } from '../tools/up/port-plan.js';
-import { passwordSettings, profileSettings } from '../deploy/conf.js';
+import { printCluster } from './cluster/start-report.js';
 
 const OPTIONS = {
   ...DEPLOYMENT_OPTIONS,
@@ -92,15 +85,6 @@ export const upCommand: Subcommand<typeof OPTIONS> = {
   run: runUp,
 };
 
-/** A deployment on its way through `up`. */
-interface Job {
-  readonly name: string | null;
-  readonly options: DeploymentSpec<UpOptions> & Removal;
-  readonly fileKeys: readonly string[] | undefined;
-  readonly dir: ClusterDirectory;
-  readonly layout: Layout & Pick<StartOptions, 'avoidPorts' | 'optionsFromFile'>;
-}
-
 interface Claimed extends Job {
   readonly claim: DirectoryClaim;
 }
@@ -118,12 +102,73 @@ interface Started extends Claimed {
   readonly tookMs: number;
 }
 
+interface Run {
+  readonly given: UpOptions;
+  /** Reads the directories again. */
+  plan(): Job[];
+  /** Called when the nodes that had to start are running. */
+  onStarted(): void;
+  readonly hasApplied: boolean;
+}
+
+/** Another `up` may be moving slots. */
+const EDIT_POLLING = { everyMs: 50, atMostMs: 3_600_000 };
+
 async function runUp(given: UpOptions, terminal: Terminal, root: string): Promise<number> {
+  const deployments = deploymentsOf(given);
+  const wasRunning = await Promise.all(
+    deployments.map(({ name, options }) => name !== null && hasRunningNodes(new ClusterDirectory(options.dir))),
+  );
+  // Each step changes the directories, and so may another `up` until this one has their locks.
   const plan = (): Job[] =>
-    deploymentsOf(given).map((deployment, i, all) => located(deployment, () => jobOf(deployment, all.slice(0, i))));
+    deployments.map((one, i) => located(one, () => jobOf(one, deployments.slice(0, i), wasRunning[i]!)));
   const jobs = plan();
   for (const { options } of jobs) if (options.note !== null) terminal.printError(`sextet: ${options.note}`);
   mentionStrays(given, terminal, root);
+  const cleanups: (() => void)[] = [];
+  const restarted: number[] = [];
+  const onStarted = (): void => {
+    restarted.length = 0;
+    for (const cleanup of cleanups.splice(0).reverse()) cleanup();
+  };
+  try {
+    for (const { dir } of jobs.filter(hasEdits)) {
+      const lock = await until(
+        () => acquireLock(`edits ${canonical(dir.path)}`, (caller) => caller.end()),
+        EDIT_POLLING,
+      );
+      if (lock === null) throw new UserError(`Another "sextet up" is still changing ${dir.displayPath}`);
+      cleanups.push(lock.drop, snapshotCleanupFor(dir));
+    }
+    const edited = cleanups.length > 0 ? plan() : [];
+    for (const job of edited.filter(hasEdits)) await checkEdits(job, edited, root).catch(labelled(job));
+    for (const job of edited.filter(hasEdits)) await applyShape(job, terminal, root).catch(labelled(job));
+    for (const [i, job] of (edited.length > 0 ? plan() : []).entries()) {
+      if (!wasRunning[i] || !mustRestart({ ...job, edits: edited[i]!.edits })) continue;
+      restarted.push(i);
+      await stopForRestart(job, terminal).catch(labelled(job));
+    }
+    return await startAll({ plan, given, onStarted, hasApplied: edited.some(hasEdits) }, terminal, root);
+  } finally {
+    for (const i of restarted) await resumeAfterFailure(jobs[i]!, terminal, root);
+    onStarted();
+  }
+}
+
+async function resumeAfterFailure(job: Job, terminal: Terminal, root: string): Promise<void> {
+  try {
+    if (await hasRunningNodes(job.dir)) return;
+    await resume(job, null, terminal, root);
+    terminal.printError(`${labelOf(job)}The nodes are running in the background, with their earlier settings.`);
+  } catch (error) {
+    if (!(error instanceof UserError)) throw error;
+    terminal.printError(`${labelOf(job)}The nodes stay stopped. ${error.message}`);
+  }
+}
+
+async function startAll(run: Run, terminal: Terminal, root: string): Promise<number> {
+  const { plan, hasApplied } = run;
+  const jobs = plan();
   const claims = new Map<Job, DirectoryClaim>();
   try {
     const running: Running[] = [];
@@ -136,42 +181,24 @@ async function runUp(given: UpOptions, terminal: Terminal, root: string): Promis
       claims.delete(job);
     }
     let code = 0;
-    for (const job of running) code = Math.max(code, await reportAlreadyRunning(job, claims.size > 0, terminal, root));
-    // Another `up` may have created a directory before this one claimed it.
+    for (const job of running)
+      code = Math.max(code, await reportAlreadyRunning(job, claims.size > 0 || hasApplied, terminal, root));
     const current = plan();
     const stopped = [...claims].map(([job, claim]) => ({ ...current[jobs.indexOf(job)]!, claim }));
-    return stopped.length === 0 ? code : Math.max(code, await start(stopped, given, terminal, root));
+    return stopped.length === 0 ? code : Math.max(code, await start(stopped, run, terminal, root));
   } finally {
     for (const claim of claims.values()) claim.drop();
   }
 }
 
-/** Checks the options against each other and against the directory. */
-function jobOf(deployment: Deployment<UpOptions>, earlier: readonly Deployment<UpOptions>[]): Job {
-  const { name, options: given, keys, otherPorts = [], optionsFromFile = [] } = deployment;
-  const dir = new ClusterDirectory(given.dir);
-  const removed = (keys && dir.describe()?.fileKeys?.filter((key) => !keys.all.includes(key))) ?? [];
-  const options = withRemoval(specIn(dir, given, name, forgetsShape(removed)), removed);
-  if (options.dir === DEFAULT_DEV_DIR) directoryOf(options).refuseIfDevelopment(); // it may be in a parent folder
-  if (options.like === null && !options.resets.includes('managed-service')) checkProxy(options, dir);
-  checkDurability(options, dir);
-  checkRestOptions(options, dir);
-  // The first table gets a default port that several want, whichever starts sooner.
-  const defaults = earlier
-    .filter(({ options }) => (options.port ?? options.ports) === null && dir.describe() === null)
-    .map(({ isCluster }) => (isCluster ? DEFAULT_PORTS.cluster : DEFAULT_PORTS.standalone));
-  const mode = { standalone: options.kind !== 'cluster', hasSentinels: options.kind === 'sentinel' };
-  const layout = { ...options.shape, ...mode, avoidPorts: [...otherPorts, ...defaults], optionsFromFile };
-  return { name, options, fileKeys: keys?.inFile, dir, layout };
-}
-
 /** Restarts the stopped nodes of a deployment that is running. Returns null if it is not running. */
 async function findRunning(
-  { options, dir }: Job,
+  job: Job,
   onClaim: (claim: DirectoryClaim) => void,
   terminal: Terminal,
   root: string,
 ): Promise<Omit<Running, keyof Job> | null> {
+  const { dir } = job;
   const found = await terminal.withProgress(async (progress) => {
     await clearOrphans(dir, progress);
     const owner = await claimOrDelegate(dir, progress);
@@ -185,30 +212,17 @@ async function findRunning(
   const down = formatCommand(currentShell(root), 'down', dir.path);
   if (found.restarted.length > 0)
     terminal.printError(`Restarted ${found.restarted.join(', ')}. Run "${down}" to stop the cluster.`);
-  requireOptionsInEffect(options, dir, down);
+  requireOptionsInEffect(job, down);
   return found;
 }
 
-/** `resolveSpec` knows only the service of the options, and a directory keeps that of an earlier start. */
-function checkProxy(options: Job['options'], dir: ClusterDirectory): void {
-  const service = serviceIn(dir);
-  const needsProxy = wantsProxy(options) || (options.kind === 'cluster' && wantsRest(options));
-  if (needsProxy && service?.isSingleShard)
-    throw new UserError(`${dir.displayPath} imitates ${service.title}, which has no proxy. Connect to its first port.`);
-}
-
-function checkDurability({ durability }: Job['options'], clusterDir: ClusterDirectory): void {
-  if (durability === null || clusterDir.describe() === null) return;
-  const actual = clusterDir.isDurable ? 'quorum' : 'async';
-  if (durability === actual) return;
-  throw new UserError(
-    `${clusterDir.displayPath} was created with --durability ${actual}, and cannot change its mode. ` +
-      'Omit --durability, or use another --dir and move the data with "sextet copy".',
-  );
-}
-
 /** Starts all of the deployments or none. */
-async function start(jobs: readonly Claimed[], given: UpOptions, terminal: Terminal, root: string): Promise<number> {
+async function start(
+  jobs: readonly Claimed[],
+  { given, onStarted }: Run,
+  terminal: Terminal,
+  root: string,
+): Promise<number> {
   const stopRequest = catchStopSignals();
   const { signal } = stopRequest;
   if (!given.detach) onParentExit(() => stopRequest.abort(PARENT_EXITED));
@@ -227,9 +241,10 @@ async function start(jobs: readonly Claimed[], given: UpOptions, terminal: Termi
     if (signal.aborted && !given.detach) return 0;
     throw error;
   }
+  if (given.detach) for (const { cluster } of started) cluster.detach();
+  onStarted();
   const shell = currentShell(root);
   if (given.detach) {
-    for (const { cluster } of started) cluster.detach();
     const isPlain = selectionOf(given) !== undefined && !given[GIVEN].has('dir');
     const [status, down] = ['status', 'down'].map((name) =>
       terminal.paint('bold', isPlain ? `${terminal.program} ${name}` : formatCommand(shell, name, resolve(given.dir))),
@@ -249,20 +264,9 @@ async function start(jobs: readonly Claimed[], given: UpOptions, terminal: Termi
   return Math.max(...(await Promise.all(codes)));
 }
 
-function labelOf({ name }: Pick<Job, 'name'>): string {
-  return name === null ? '' : `[${name}] `;
-}
-
-function labelled(job: Job): (error: unknown) => never {
-  return (error) => {
-    if (error instanceof UserError) error.message = labelOf(job) + error.message;
-    throw error;
-  };
-}
-
 async function startNodes(job: Claimed, progress: Progress, signal: AbortSignal, root: string): Promise<Started> {
   const startedAt = performance.now();
-  const { options, fileKeys, dir, layout } = job;
+  const { options, applied, dir, layout } = job;
   const { isCopy } = dir;
   await stopLocalProxy(dir); // a proxy that has outlived the nodes has their former ports and password
   const rest = await planRest(options, dir);
@@ -282,7 +286,7 @@ async function startNodes(job: Claimed, progress: Progress, signal: AbortSignal,
   const { firstSettings } = rest;
   const cluster = await startCluster(
     dir,
-    { ...options, ...layout, fileKeys, settings, firstSettings, server: serverOf(root) },
+    { ...options, ...layout, applied, settings, firstSettings, server: serverOf(root) },
     own,
     signal,
   );
@@ -292,7 +296,7 @@ async function startNodes(job: Claimed, progress: Progress, signal: AbortSignal,
 /** Prints the nodes, and starts the proxy. */
 async function finishStart(job: Started, terminal: Terminal, root: string): Promise<void> {
   const { options, dir, cluster, rest } = job;
-  printCluster(job, terminal, currentShell(root).cwd);
+  printCluster(cluster, labelOf(job), job.tookMs, terminal, currentShell(root).cwd);
   saveRest(dir, rest.endpoint);
   recordHomePort(dir, 'rest', rest.homePort);
   await applyProxyOptions(dir, options, terminal, root);
@@ -321,22 +325,6 @@ function warnOfMembersThatLeft({ dir, description }: RunningCluster, terminal: T
   }
 }
 
-/** Returns the redis.conf directives given by the options. --config overrides those that make the nodes reachable. */
-function settingsOf(spec: Job['options']): readonly Setting[] {
-  // The directory may have the directives of another image.
-  const unset = [
-    ...(spec.compat === null ? [] : [NO_RELEASE]),
-    ...(spec.like === null ? [] : [NO_SERVICE, NO_MODULES]),
-  ];
-  return [
-    ...exposureSettings(spec),
-    ...unset,
-    ...profileSettings(spec),
-    ...spec.settings,
-    ...passwordSettings(spec.password),
-  ];
-}
-
 const PARENT_EXITED = 'The parent process has exited. Use --detach to keep the nodes running after the parent exits.';
 
 function serverOf(root: string): ServerCommand {
@@ -357,34 +345,34 @@ async function clearOrphans(clusterDir: ClusterDirectory, progress: Progress): P
 }
 
 async function reportAlreadyRunning(
-  { options, fileKeys, dir, restarted, ownerPid }: Running,
-  startsOthers: boolean,
+  { options, applied, dir, restarted, ownerPid }: Running,
+  hasOtherWork: boolean,
   terminal: Terminal,
   root: string,
 ): Promise<number> {
   await applyProxyOptions(dir, { ...options, detach: true }, terminal, root);
   const description = dir.describe();
-  if (description && fileKeys && String(fileKeys) !== String(description.fileKeys))
-    dir.record({ ...description, fileKeys });
-  if (restarted.length > 0) return printLocalStatus(dir, terminal, root);
+  if (description && applied && !isDeepStrictEqual(applied, description.applied))
+    dir.record({ ...description, applied });
+  if (restarted.length > 0 || hasOtherWork) return printLocalStatus(dir, terminal, root);
   const down = formatCommand(currentShell(root), 'down', dir.path);
   const foreground = ownerPid === null ? '' : ` (in the foreground, pid ${ownerPid})`;
   terminal.printError(`A cluster is already running in ${dir.displayPath}${foreground}. Run "${down}" to stop it.`);
   const code = await printLocalStatus(dir, terminal, root);
-  return options.detach || startsOthers ? code : 1; // otherwise `up` would return at once, as if it had been stopped
+  return options.detach ? code : 1; // otherwise `up` would return at once, as if it had been stopped
 }
 
-function requireOptionsInEffect(options: Job['options'], clusterDir: ClusterDirectory, downCommand: string): void {
+/** The keys of sextet.toml are left out. They have been applied, and the user may have changed the servers since. */
+function requireOptionsInEffect({ options, dir: clusterDir, layout }: Job, downCommand: string): void {
   const restart = `Run "${downCommand}", which keeps the data, and then this command again.`;
-  if (options.needsRestart.length > 0) {
-    throw new UserError(
-      `The nodes in ${clusterDir.displayPath} are running with ${options.needsRestart.join(', ')}, which ${FILE_NAME} no longer has. ${restart}`,
-    );
-  }
-  const unmet = unmetOptions(options, clusterDir);
+  const isFromFile = (name: keyof typeof OPTIONS): boolean => !!layout.optionsFromFile?.includes(flagOf(OPTIONS[name]));
+  const isFromLike = (name: keyof typeof OPTIONS) =>
+    ['compat', 'modules', 'rest'].includes(name) && !options[GIVEN].has(name) && !isFromFile(name);
+  const unmet = unmetOptions(options, clusterDir)
+    .map(({ name, change }) => ({ name: isFromLike(name) ? 'like' : name, change }))
+    .filter(({ name }) => !isFromFile(name));
   if (unmet.length === 0) return;
-  const isFromLike = (name: string) => ['compat', 'modules', 'rest'].includes(name) && !options[GIVEN].has(name);
-  const names = new Set(unmet.map(({ name }) => (isFromLike(name) ? 'like' : name)));
+  const names = new Set(unmet.map(({ name }) => name));
   const flags = [...names].map((name) => flagOf(OPTIONS[name])).join(', ');
   const advice = unmet.every(({ change }) => change === 'restart')
     ? restart
@@ -392,54 +380,4 @@ function requireOptionsInEffect(options: Job['options'], clusterDir: ClusterDire
   throw new UserError(
     `Cannot apply ${flags}: the nodes in ${clusterDir.displayPath} are already running with other settings. ${advice}`,
   );
-}
-
-function printCluster({ name, cluster, tookMs }: Started, terminal: Terminal, cwd: string): void {
-  const { members, standalone = false } = cluster.description;
-  const lines = new Map([...cluster.topology.members.values()].map((line) => [line.port, line]));
-  const rows = [
-    ...cluster.processes.map(({ member, pid }) => {
-      const line = lines.get(member.port) ?? null;
-      return { member, pid, line, hasLeft: !standalone && line === null };
-    }),
-    ...cluster.topology.unqueried
-      .filter(({ port, host }) => port > 0 && !(host === LOCALHOST && members.some((member) => member.port === port)))
-      .map((line) => ({
-        member: { name: formatAddress(line), port: line.port },
-        id: line.id,
-        host: line.host,
-        pid: null,
-        line: line.linked ? line : null,
-        hasLeft: false,
-      })),
-  ];
-  const isHealthy = cluster.problems.length === 0;
-  const primaries = rows.filter(({ line }) => line?.role === 'primary').length;
-  const sentinels = sentinelsOf(cluster.description).length;
-  const mode = sentinels > 0 ? `${PRIMARY_NAME}, ${sentinels} sentinels` : 'standalone';
-  const summary = standalone
-    ? `${mode}, ${counted(members.length - sentinels - primaries, 'replica', 'replicas')}`
-    : `${counted(rows.filter(({ hasLeft }) => !hasLeft).length, 'node', 'nodes')}, ${counted(primaries, 'primary', 'primaries')}${isHealthy ? ', all 16384 slots' : ''}`;
-  const state = !isHealthy ? 'degraded' : cluster.isNew ? 'ready' : 'running again';
-  terminal.print(
-    `\n  ${terminal.paint(isHealthy ? 'green' : 'yellow', '●')} ${terminal.paint('bold', `${labelOf({ name })}The ${standalone ? 'server' : 'cluster'} is ${state}`)}: ${summary} (took ${(tookMs / 1000).toFixed(2)} s)\n`,
-  );
-  terminal.print(clusterTable(terminal, rows));
-  if (!isHealthy) terminal.printError(`\n${firstFew(cluster.problems)}`);
-  const examples = connectionExamples(cluster, cwd, terminal.program).map(([line, comment]) =>
-    `  ${line}   ${terminal.paint('dim', comment)}`.trimEnd(),
-  );
-  terminal.print(`\n${examples.join('\n')}`);
-  terminal.print(`\n  Data and logs are in ${cluster.dir.displayPath}.`);
-  const service = serviceIn(cluster.dir);
-  if (service !== null)
-    terminal.print(`  Clients get the restrictions of ${service.title}. The logs explain each refusal.`);
-  if (cluster.dir.isDurable) {
-    terminal.print('  Durability is quorum (experimental): a write is acknowledged when all in-sync replicas have it.');
-    if (members.length === 2) terminal.printError('With two nodes, one failure leaves no majority.');
-  } else if (!standalone && !service?.isSingleShard && primaries < PRIMARIES_FOR_FAILOVER) {
-    terminal.printError(
-      `Automatic failover needs at least ${PRIMARIES_FOR_FAILOVER} primaries: with fewer, one failure leaves no majority.`,
-    );
-  }
 }

@@ -3,7 +3,7 @@ import { serverCommand } from '../../deploy/spawn.js';
 import { formatAddress } from '../../client/address.js';
 import { addNode } from '../../tools/admin/changes.js';
 import { checkDefinitions } from '../../tools/admin/definitions.js';
-import { choosePrimary } from '../../tools/admin/join.js';
+import { choosePrimary, type Role } from '../../tools/admin/join.js';
 import { addMember, startStopped, withMembersLocked } from '../../tools/admin/local-members.js';
 import { primariesOf } from '../../tools/admin/operations.js';
 import { exclusively, type Operator } from '../../tools/admin/operator.js';
@@ -62,12 +62,7 @@ async function runAddNode(options: AddNodeOptions, terminal: Terminal, root: str
   refuseDevelopment(named, options, root);
   const target = await targetOf(named, options, root);
   const { label, primary } = await ('dir' in target
-    ? // The lease also covers the start of the node, for which another command would wait in vain.
-      withOperator(target, terminal, (operator) =>
-        exclusively(operator, 'add-node', (holder) =>
-          withMembersLocked(target.dir, (locked) => addLocal(locked, options, root, holder)),
-        ),
-      )
+    ? addLocalNode(target, options, terminal, root, options.args[0])
     : addRunning(target, options, terminal));
   const rebalance =
     'dir' in target
@@ -89,15 +84,30 @@ async function addRunning(target: Endpoint, options: AddNodeOptions, terminal: T
   return { label: formatAddress(endpoint.address), primary };
 }
 
-/** With the name of a node that an earlier run has started, this completes that run. */
+/** With the `name` of a node that an earlier run has started, this completes that run. */
+export function addLocalNode(
+  target: LocalTarget,
+  role: Role,
+  terminal: Terminal,
+  root: string,
+  name?: string,
+): Promise<Added & { readonly member: Member }> {
+  // The lease also covers the start of the node, for which another command would wait in vain.
+  return withOperator(target, terminal, (operator) =>
+    exclusively(operator, 'add-node', (holder) =>
+      withMembersLocked(target.dir, (locked) => addLocal(locked, role, name, root, holder)),
+    ),
+  );
+}
+
 async function addLocal(
   target: LocalTarget,
-  options: AddNodeOptions,
+  options: Role,
+  name: string | undefined,
   root: string,
   operator: Operator,
-): Promise<Added> {
+): Promise<Added & { readonly member: Member }> {
   const { dir, description } = target;
-  const [name] = options.args;
   const started = description.members.find((one) => one.name === name && one.isAdded && !description.standalone);
   if (name !== undefined && started === undefined) {
     if (NODE_NAME.test(name))
@@ -128,10 +138,10 @@ async function addLocal(
   };
   if (description.standalone) {
     await operator.withSurvey((survey) => copyUsersTo(survey, member, primary, operator));
-    return { label, primary: primary?.member.name ?? null };
+    return { member, label, primary: primary?.member.name ?? null };
   }
   const role = primary ? { replica: true, replicaOf: primary.member.name } : options;
-  return { label, primary: await addNode({ ...operator, advice: adviceFor(member) }, endpoint, role) };
+  return { member, label, primary: await addNode({ ...operator, advice: adviceFor(member) }, endpoint, role) };
 }
 
 /** A standalone replica has its primary's configuration file, but not the users that were added at run time. */
@@ -157,7 +167,7 @@ function requireRunning(survey: Survey, up: string): void {
   );
 }
 
-function localPrimaryOf(survey: Survey, options: AddNodeOptions): ReachableNode | null {
+function localPrimaryOf(survey: Survey, options: Role): ReachableNode | null {
   if (!survey.isStandalone || options.replicaOf !== null) return choosePrimary(survey, options);
   const [primary] = primariesOf(survey);
   if (primary) return primary;

@@ -4,7 +4,13 @@ import { findLeaving, removeNode } from '../../tools/admin/changes.js';
 import { removeMember, withMembersLocked } from '../../tools/admin/local-members.js';
 import { Refusal } from '../../tools/admin/errors.js';
 import { exclusively, type Operator } from '../../tools/admin/operator.js';
-import { isReachable, type LocalTarget, type Survey, type SurveyedNode } from '../../tools/admin/survey.js';
+import {
+  isReachable,
+  type LocalTarget,
+  type Survey,
+  type SurveyedNode,
+  type Target,
+} from '../../tools/admin/survey.js';
 import { sentinelsOf, serversOf } from '../../tools/sentinel/local.js';
 import { NO_COLOR_OPTION } from '../common-options.js';
 import { SERVER_OPTIONS } from '../endpoints.js';
@@ -12,6 +18,7 @@ import type { ParsedOptions, Subcommand } from '../subcommand.js';
 import type { Terminal } from '../terminal.js';
 import { EVICTION_OPTION, withOperator } from './operator.js';
 import { CLUSTER_OPTION, exactlyOneNode, targetOfNode } from './target.js';
+import type { ClusterDescription } from '../../tools/up/cluster-directory.js';
 
 const OPTIONS = {
   allowsEviction: EVICTION_OPTION,
@@ -39,6 +46,22 @@ async function runRemoveNode(
   root: string,
 ): Promise<number> {
   const { target, reference } = await targetOfNode(options.args[0] ?? '', options, root);
+  const { member, line, description } = await removeNamedNode(target, reference, terminal, options);
+  if (description) {
+    terminal.print(`Removed ${member.name} and deleted its directory.`);
+    if (sentinelsOf(description).length > 0 && serversOf(description).length === 2)
+      terminal.printError('The sentinels have no replica left to promote. The status is degraded until you add one.');
+  } else terminal.print(`Removed ${member.name}.${line ? ' It is still running, as an empty node.' : ''}`);
+  return 0;
+}
+
+/** The result has a `description` if the node belonged to the data directory. */
+export async function removeNamedNode(
+  target: Target,
+  reference: string,
+  terminal: Terminal,
+  options: { readonly allowsEviction?: boolean } = {},
+): Promise<SurveyedNode & { readonly description: ClusterDescription | undefined }> {
   let down: readonly SurveyedNode[] = [];
   const find = (survey: Survey): SurveyedNode => {
     const leaving = findLeaving(survey, reference);
@@ -58,15 +81,12 @@ async function runRemoveNode(
     exclusively(operator, 'remove-node', (holder) =>
       'dir' in target ? withMembersLocked(target.dir, (local) => remove(holder, local)) : remove(holder, null),
     );
-  const { member, line, description } = await withOperator(target, terminal, underLease, options);
+  const removed = await withOperator(target, terminal, underLease, options);
   for (const node of down)
-    terminal.printError(`${node.member.name} is unreachable. If it returns, it will bring ${member.name} back.`);
-  if (description) {
-    terminal.print(`Removed ${member.name} and deleted its directory.`);
-    if (sentinelsOf(description).length > 0 && serversOf(description).length === 2)
-      terminal.printError('The sentinels have no replica left to promote. The status is degraded until you add one.');
-  } else terminal.print(`Removed ${member.name}.${line ? ' It is still running, as an empty node.' : ''}`);
-  return 0;
+    terminal.printError(
+      `${node.member.name} is unreachable. If it returns, it will bring ${removed.member.name} back.`,
+    );
+  return removed;
 }
 
 /** The keys of a node that has left cannot move to the others, and it may have their only copy. */

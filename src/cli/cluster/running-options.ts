@@ -1,19 +1,19 @@
 /**
- * Decides what each option of `sextet up` means for nodes that are already running. `up` does not reconfigure them,
- * because other processes may be using them, so an option that they were not started with is an error.
+ * Decides what each option of `sextet up` means for nodes that are already running. A flag does not reconfigure
+ * them, because other processes may be using them, so one that they were not started with is an error.
  */
 import { moduleOfPath } from '../../base/modules.js';
 import type { Like } from '../../embed/like.js';
 import type { ClusterDescription, ClusterDirectory } from '../../tools/up/cluster-directory.js';
 import { exposureSettings } from '../../deploy/exposure.js';
 import { isSecure, type Setting, valueIn, valuesIn, withSettings } from '../../deploy/redis-conf.js';
-import { hasCurrentConf, resolvedSettings } from '../../tools/up/user-settings.js';
+import { editedDirectives, resolvedSettings } from '../../tools/up/user-settings.js';
 import { sentinelsOf, serversOf } from '../../tools/sentinel/local.js';
 import { COMPAT_OPTION } from '../common-options.js';
-import type { UpOptions } from '../up.js';
+import type { DeploymentOptions } from '../deployment/options.js';
 import { localRestOf } from './local-rest.js';
 
-type OptionName = Exclude<keyof UpOptions & string, 'args'>;
+type OptionName = Exclude<keyof DeploymentOptions & string, 'args'>;
 
 interface Running extends ClusterDescription {
   /** The redis.conf of each server. */
@@ -27,11 +27,11 @@ export type Change = 'restart' | 'new directory';
 
 type Rule<Value> =
   | 'applied'
-  | readonly [Change, isInEffect: (value: NonNullable<Value>, running: Running, options: UpOptions) => boolean];
+  | readonly [Change, isInEffect: (value: NonNullable<Value>, running: Running, options: DeploymentOptions) => boolean];
 
 /** A rule is consulted only if its option is set. `applied` marks the options that work while the nodes run. */
 // biome-ignore format: a table
-const RULES: { readonly [Name in OptionName]: Rule<UpOptions[Name]> } = {
+const RULES: { readonly [Name in OptionName]: Rule<DeploymentOptions[Name]> } = {
   cluster:     ['new directory', (_, { standalone }) => standalone !== true],
   nodes:       ['new directory', (count, running) => sizesOf(running).includes(count)],
   primaries:   ['new directory', (count, running) => sizesOf(running, running.replicas + 1).includes(count)],
@@ -58,13 +58,13 @@ const RULES: { readonly [Name in OptionName]: Rule<UpOptions[Name]> } = {
   noProxy:     'applied',
   durability:  'applied', // `up` has compared it with the directory
   conf:        'applied', // see `unmetOptions`
-  dir:         'applied',
-  detach:      'applied',
-  noColor:     'applied',
 };
 
 /** Returns the options that are set, but not in effect on the directory's nodes. */
-export function unmetOptions(options: UpOptions, dir: ClusterDirectory): { name: OptionName; change: Change }[] {
+export function unmetOptions(
+  options: DeploymentOptions,
+  dir: ClusterDirectory,
+): { name: OptionName; change: Change }[] {
   const description = dir.describe();
   if (description === null) return [];
   const configs = serversOf(description).map((member) => dir.configOf(member) ?? '');
@@ -78,7 +78,7 @@ export function unmetOptions(options: UpOptions, dir: ClusterDirectory): { name:
     return isInEffect(value, running, options) ? [] : [{ name, change }];
   });
   // The directory remembers the user's file, so an edit counts without --conf too.
-  return hasCurrentConf(dir, options) ? unmet : [...unmet, { name: 'conf', change: 'restart' }];
+  return editedDirectives(dir, options).length === 0 ? unmet : [...unmet, { name: 'conf', change: 'restart' }];
 }
 
 /** The number of servers, or of whole groups of them: now, and before add-node. */
@@ -96,7 +96,7 @@ function hasSettings(given: readonly Setting[], { configs }: Running): boolean {
 }
 
 function hasExposure(directive: string) {
-  return (_: unknown, running: Running, options: UpOptions): boolean => {
+  return (_: unknown, running: Running, options: DeploymentOptions): boolean => {
     const settings = exposureSettings(options).filter(([name]) => name === directive);
     return hasSettings(settings, running);
   };
@@ -107,7 +107,7 @@ function hasModules(config: string, names: readonly string[]): boolean {
   return names.every((name) => loaded.some((module) => module === name));
 }
 
-function isLike({ service }: Like, { configs, conf }: Running, { modules, settings }: UpOptions): boolean {
+function isLike({ service }: Like, { configs, conf }: Running, { modules, settings }: DeploymentOptions): boolean {
   if (configs.some((config) => valueIn(config, 'managed-service') !== (service?.directive ?? null))) return false;
   if (conf?.hashes.loadmodule !== undefined) return true; // the user's redis.conf adds its own
   const count = (modules?.length ?? 0) + settings.filter(([name]) => name === 'loadmodule').length;

@@ -8,6 +8,7 @@ import { type SentinelRow, sentinelTable } from '../sentinel/status.js';
 import type { Terminal } from '../terminal.js';
 import { clusterTable, isLocalNode, nameOf, type NodeRow } from './cluster-table.js';
 import { describeRest, type RestStatus } from './local-rest.js';
+import { describeInForce, describeUnapplied, type Drift } from '../deployment/drift.js';
 
 export interface Status {
   /** The data directory or the address that was queried. */
@@ -23,6 +24,7 @@ export interface Status {
   readonly sentinels?: readonly SentinelRow[];
   readonly proxy?: LocalProxy;
   readonly rest?: RestStatus;
+  readonly drift?: Drift;
   /** Advice that only the text form shows. */
   readonly notes?: readonly string[];
 }
@@ -32,6 +34,15 @@ export function withProxy(status: Status, proxy: LocalProxy | null): Status {
   if (proxy.running || status.state === 'down') return { ...status, proxy };
   const problems = [`the proxy on port ${proxy.port} is not running`, ...status.problems];
   return { ...status, proxy, state: 'degraded', problems };
+}
+
+/** Nodes that are down get the edits with their next start, so only running ones have a problem. */
+export function withDrift(status: Status, drift: Drift, upCommand: string): Status {
+  const [unapplied, inForce] = [describeUnapplied(drift), describeInForce(drift)];
+  const notes = inForce === null ? {} : { notes: [...(status.notes ?? []), `The ${inForce}.`] };
+  if (unapplied === null || status.state === 'down') return { ...status, ...notes, drift };
+  const problems = [`${unapplied}. Run "${upCommand}" to apply that.`, ...status.problems];
+  return { ...status, ...notes, drift, state: 'degraded', problems };
 }
 
 export function statusOf(dir: string, survey: Survey): Status {
@@ -88,7 +99,7 @@ export function statusText(status: Status, terminal: Terminal, upCommand: string
 }
 
 export function statusJson(
-  { dir, state, isStandalone, slotsCovered, problems, nodes, sentinels, proxy, rest }: Status,
+  { dir, state, isStandalone, slotsCovered, problems, nodes, sentinels, proxy, rest, drift }: Status,
   isLocal: boolean,
 ): object {
   return {
@@ -97,6 +108,7 @@ export function statusJson(
     state,
     slotsCovered,
     problems,
+    ...drift,
     ...(sentinels && { sentinels }),
     ...(proxy && { proxy }),
     ...(rest && { rest }),

@@ -12,12 +12,11 @@ export function kindIn(description: ClusterDescription): Kind {
   return sentinelsOf(description).length > 0 ? 'sentinel' : description.standalone ? 'standalone' : 'cluster';
 }
 
-/** `name` is that of the table in sextet.toml. With `forgetsShape`, the directory completes none of the numbers. */
+/** `name` is that of the table in sextet.toml. */
 export function specIn<Options extends DeploymentOptions>(
   dir: ClusterDirectory,
   options: Options,
   name: string | null,
-  forgetsShape: boolean,
 ): DeploymentSpec<Options> {
   const before = dir.describe();
   const wanted = kindOf(options) ?? (name === null && options.primaries === null ? null : 'cluster');
@@ -25,7 +24,7 @@ export function specIn<Options extends DeploymentOptions>(
   const kind = kindIn(before);
   const servers = serversOf(before);
   const actual: Shape = { nodes: servers.length, replicas: before.replicas };
-  const spec = resolveSpec(options, wanted ?? kind, forgetsShape ? null : actual);
+  const spec = resolveSpec(options, wanted ?? kind, actual);
   const refuse = (problem: string): never => {
     const advice = name === null ? 'use another --dir' : `run "sextet down --delete ${name}", which deletes its data`;
     throw new UserError(`${dir.displayPath} ${problem}, or ${advice}`);
@@ -47,10 +46,6 @@ export function specIn<Options extends DeploymentOptions>(
     return { ...spec, kind, shape: actual, ports: spec.ports && [...spec.ports, ...added] };
   if (isEqual(spec.shape, actual) && (options.nodes ?? actual.nodes) === actual.nodes) return { ...spec, kind };
   const each = counted(actual.replicas, 'replica', 'replicas');
-  if (name !== null)
-    refuse(
-      `contains ${counted(actual.nodes, 'server', 'servers')} with ${each} per primary. Keep --replicas and --primaries or --nodes`,
-    );
   const title =
     kind === 'cluster'
       ? `a cluster of ${counted(actual.nodes, 'node', 'nodes')} with ${each} per primary`

@@ -6,9 +6,8 @@
 import { existsSync, readdirSync } from 'node:fs';
 import { basename, join, resolve } from 'node:path';
 import { kindOf, resolveSpec } from '../../deploy/spec.js';
-import { DEFAULT_CLUSTER, KINDS } from '../../deploy/defaults.js';
+import { KINDS } from '../../deploy/defaults.js';
 import { refusedDirective } from '../../embed/directive-check.js';
-import { findLike } from '../../embed/like.js';
 import { isCommandName, nearest } from '../../embed/names.js';
 import { isDirectory } from '../../tools/durable-files.js';
 import { canonical } from '../../tools/running/directory-claim.js';
@@ -18,8 +17,10 @@ import { UserError } from '../../tools/user-error.js';
 import { DEFAULT_DIR } from '../common-options.js';
 import {
   type Arguments,
+  flagOf,
   type Flags,
   GIVEN,
+  type OptionSpec,
   type OptionTable,
   optionsOf,
   type ParsedOptions,
@@ -27,8 +28,9 @@ import {
   UsageError,
 } from '../subcommand.js';
 import { type DeploymentFile, FILE_NAME } from './file.js';
-import type { DeploymentOptions } from './options.js';
-import { keysOf } from './removed-keys.js';
+import { DEPLOYMENT_OPTIONS, type DeploymentOptions } from './options.js';
+import { withUsualPrimaries } from './edits.js';
+import { ALTERNATIVES, keyOf } from './keys.js';
 
 /** The key of the `Selection` in a command's options. It is absent if the command does not use the file. */
 export const SELECTION = Symbol('selection');
@@ -53,8 +55,7 @@ export interface Deployment<Options> {
   readonly name: string | null;
   readonly options: Options;
   readonly isCluster?: boolean;
-  /** The keys that the file sets, and those together with the flags. */
-  readonly keys?: { readonly inFile: readonly string[]; readonly all: readonly string[] };
+  readonly source?: Source<Options>;
   /** The options whose values come from the file, because no flag overrides them. */
   readonly optionsFromFile?: readonly string[];
   /** The ports that the other deployments have named. */
@@ -63,20 +64,21 @@ export interface Deployment<Options> {
   readonly locate?: (message: string) => UsageError;
 }
 
+/** Where the options of a deployment of sextet.toml come from. */
+export interface Source<Options> {
+  /** Returns the keys of the table and of the top of the file. Throws if one is invalid. */
+  table(): Flags;
+  /** The deployment options of the command line and the environment. */
+  readonly flags: Flags;
+  /** Returns the options that the command would have with another table. */
+  optionsWith(table: Flags): Options;
+}
+
 /** The commands that take names among their arguments. In the others, an argument may be a path. */
 const TAKES_NAMES = new Set(
   'up down status logs exec node cli doctor add-node remove-node rebalance failover lab proxy'.split(' '),
 );
 const TAKES_SEVERAL = new Set(['up', 'down', 'status', 'logs', 'exec']);
-
-/** Options that say the same in different ways. One from a stronger source replaces the others. */
-const ALTERNATIVES: readonly (readonly (readonly string[])[])[] = [
-  [['--cluster'], ['--standalone'], ['--sentinel']],
-  [['--port'], ['--ports']],
-  [['--nodes'], ['--primaries']],
-  [['--proxy', '--proxy-port'], ['--no-proxy']],
-  [['--rest', '--rest-port'], ['--no-rest']],
-];
 
 export function selectionOf<Options extends object>(options: Options): Selection<Options> | undefined {
   return (options as { [SELECTION]?: Selection<Options> })[SELECTION];
@@ -228,22 +230,22 @@ function deploymentsIn<Table extends OptionTable>(
   if (kind !== undefined && selected.length > 1)
     throw new UsageError(`--${kind} would apply to every deployment of ${FILE_NAME}. Name one: ${selected.join(', ')}`);
   const all = file.names.map((name) => {
-    const inFile: Flags = isStart(command) ? override(file.flagsOf(null), file.flagsOf(name)) : new Map();
-    const flags = override(inFile, selected.includes(name) ? line.flags : new Map());
-    if (command.name === 'exec') flags.delete('--dir');
-    else flags.set('--dir', [dirOf(name)]);
+    const table = (): Flags => override(file.flagsOf(null), file.flagsOf(name));
+    const inFile: Flags = isStart(command) ? table() : new Map();
+    const given = selected.includes(name) ? line.flags : new Map();
+    const optionsWith = (stated: Flags): ParsedOptions<Table> => {
+      const flags = override(stated, given);
+      if (command.name === 'exec') flags.delete('--dir');
+      else flags.set('--dir', [dirOf(name)]);
+      const complete = stated.has('--replicas') ? withUsualPrimaries(flags, env) : flags;
+      return optionsOf(command.options, { ...line, flags: complete }, env);
+    };
     const says = (key: string): boolean => (file.valueOf(name, key) ?? file.valueOf(null, key)) === true;
-    const keys = { inFile: keysOf(inFile), all: keysOf(flags) };
-    // A table's `replicas` must not change its number of primaries, as it would within the six nodes of plain `up`.
-    const hasSize = ['primaries', 'nodes', 'ports', 'standalone', 'sentinel'].some((key) => keys.all.includes(key));
-    const isSingleShard = findLike(flags.get('--like')?.at(-1) ?? env.SEXTET_LIKE ?? '')?.service?.isSingleShard;
-    if (inFile.has('--replicas') && !hasSize && !isSingleShard && !env.SEXTET_NODES)
-      flags.set('--primaries', [`${DEFAULT_CLUSTER.primaries}`]);
     return {
       name,
-      keys,
+      source: { table, flags: deploymentFlagsOf(given, inFile, env), optionsWith },
       optionsFromFile: [...inFile.keys()].filter((flag) => !line.flags.has(flag)),
-      options: optionsOf(command.options, { ...line, flags }, env),
+      options: optionsWith(inFile),
       isCluster: !says('standalone') && !says('sentinel'),
       locate: (message: string) => file.locate(name, message),
     };
@@ -256,16 +258,29 @@ function deploymentsIn<Table extends OptionTable>(
     .filter(({ name }) => selected.includes(name));
 }
 
+/** Returns the deployment options among `given`, and the variables that neither those nor the table override. */
+function deploymentFlagsOf(given: Flags, table: Flags, env: NodeJS.ProcessEnv): Flags {
+  const isStated = (flag: string): boolean => given.has(flag) || table.has(flag);
+  return new Map(
+    Object.values<OptionSpec<unknown>>(DEPLOYMENT_OPTIONS).flatMap((spec) => {
+      const flag = flagOf(spec);
+      const variable = [flag, ...(spec.envDisabledBy ?? [])].some(isStated) ? undefined : env[spec.env ?? ''];
+      const values = given.get(flag) ?? (variable && spec.parse([variable]) !== false ? [variable] : null);
+      return values ? [[flag, values] as const] : [];
+    }),
+  );
+}
+
 function override(weaker: Flags, stronger: Flags): Map<string, readonly string[]> {
-  const isSet = (flag: string): boolean => stronger.has(flag) && stronger.get(flag)?.[0] !== 'false';
+  const isSet = (key: string): boolean => stronger.has(`--${key}`) && stronger.get(`--${key}`)?.[0] !== 'false';
   const replaced = ALTERNATIVES.flatMap((ways) =>
     ways.some((way) => way.some(isSet)) ? ways.filter((way) => !way.some(isSet)).flat() : [],
   );
-  const flags = new Map([...[...weaker].filter(([flag]) => !replaced.includes(flag)), ...stronger]);
+  const flags = new Map([...[...weaker].filter(([flag]) => !replaced.includes(flag.slice(2))), ...stronger]);
   const directives = stronger.get('--config');
   if (directives === undefined) return flags;
   // Some directives add up if they are repeated, so an overridden one has to go.
-  const nameOf = (text: string): string | undefined => text.split('=')[0]?.trim().toLowerCase();
+  const nameOf = (text: string): string => keyOf('--config', text);
   const kept = weaker.get('--config')?.filter((text) => !directives.map(nameOf).includes(nameOf(text))) ?? [];
   return flags.set('--config', [...kept, ...directives]);
 }

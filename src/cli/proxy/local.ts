@@ -36,7 +36,9 @@ export const PROXY_OPTIONS = {
   noProxy: flagOption('--no-proxy', 'run no proxy, despite an earlier --proxy'),
 };
 
-export type LocalProxyOptions = ParsedOptions<typeof PROXY_OPTIONS> & { readonly detach: boolean };
+export type LocalProxyOptions = Pick<ParsedOptions<typeof PROXY_OPTIONS>, keyof typeof PROXY_OPTIONS> & {
+  readonly detach: boolean;
+};
 
 /** `status --json` prints this object unchanged. */
 export interface LocalProxy {

@@ -52,6 +52,7 @@ import { type TlsClientOptions, tlsOf } from '../tls/secure.js';
 import { LOCALHOST } from '../../deploy/ports.js';
 import { orNull, UserError, withFile } from '../user-error.js';
 import type { ConfRecord } from './user-settings.js';
+import type { Shape } from '../../deploy/spec.js';
 
 export interface Member {
   readonly name: string;
@@ -75,7 +76,8 @@ export interface ClusterDescription {
   readonly namedPorts?: NamedPorts;
   /** The user's redis.conf at the last start. */
   readonly conf?: ConfRecord;
-  /** The keys that sextet.toml had at the last `up`. */
+  readonly applied?: Applied;
+  /** The keys that sextet.toml had at the last `up` of 0.9.0. Later releases write `applied` instead. */
   readonly fileKeys?: readonly string[];
   /** The ports to which the next start returns, by the name of a member, `proxy` or `rest` (home-ports.ts). */
   readonly homePorts?: Readonly<Record<string, number>>;
@@ -85,6 +87,25 @@ export interface ClusterDescription {
   readonly joining?: readonly string[];
   /** The `pathHash` of each place in which nodes were started. Releases up to 0.3.0 did not write this field. */
   readonly pathHashes?: readonly string[];
+}
+
+/** The value of each key of sextet.toml, or a hash in place of a secret. */
+export type Entries = Readonly<Record<string, string>>;
+
+/** What `up` has last applied of a table in sextet.toml. */
+export interface Applied {
+  readonly file: Entries;
+  /** The flags and variables that are in force beside the table. */
+  readonly flags: Entries;
+  /** The numbers that the table alone stands for. */
+  readonly shape: Shape;
+  /** The names of the added nodes that these numbers stand for. */
+  readonly nodes?: readonly string[];
+}
+
+/** True if the user has added the node, and no number in sextet.toml stands for it. */
+export function isUsersNode({ applied }: ClusterDescription, { name, isAdded }: Member): boolean {
+  return isAdded === true && !applied?.nodes?.includes(name);
 }
 
 export interface NamedPorts {
@@ -482,11 +503,17 @@ function hashOf(path: string): string {
 function isDescription(value: unknown): value is ClusterDescription {
   if (typeof value !== 'object' || value === null) return false;
   if (!('replicas' in value) || !Number.isInteger(value.replicas)) return false;
+  if ('applied' in value && !isApplied(value.applied as Partial<Applied> | null)) return false;
   if ('homePorts' in value && !(value.homePorts && Object.values(value.homePorts).every(Number.isInteger)))
     return false;
   return (
     'members' in value && Array.isArray(value.members) && value.members.length > 0 && value.members.every(isMember)
   );
+}
+
+function isApplied(applied: Partial<Applied> | null): boolean {
+  const { file, flags, shape } = applied ?? {};
+  return !!file && !!flags && !!shape && shape.replicas >= 0 && shape.nodes > shape.replicas;
 }
 
 function isMember(value: unknown): value is Member {

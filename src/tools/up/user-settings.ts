@@ -31,6 +31,8 @@ export interface UserSettings {
   readonly settings: readonly Setting[];
   /** The directives that return to their defaults unless they are set again. `include` stands for the user's file. */
   readonly resets?: readonly string[];
+  /** Leaves the edits of the user's file for a later start. */
+  readonly keepsConf?: boolean;
 }
 
 export interface ConfRecord {
@@ -169,13 +171,13 @@ interface ConfChange {
  * A file that the options name applies as a whole. Of a file that only the directory remembers, just the edits apply,
  * because the other directives would undo the options of the earlier start.
  */
-function confChangeOf(dir: ClusterDirectory, { conf, settings, resets }: UserSettings): ConfChange {
+function confChangeOf(dir: ClusterDirectory, { conf, settings, resets, keepsConf }: UserSettings): ConfChange {
   const before = dir.describe()?.conf;
   const included = settings.filter(([name]) => name === 'include').map(([, value]) => pathIn(value));
   const given = [...(conf ? [conf] : []), ...included];
   const paths = given.length > 0 ? given : (before?.paths ?? []).map((path) => resolve(dir.path, path));
   const unchanged = { settings: [], record: before, notes: [], edited: [], origins: new Map() };
-  if (paths.length === 0) return unchanged;
+  if (paths.length === 0 || keepsConf) return unchanged;
   if (given.length === 0 && resets?.includes('include')) {
     const edited = Object.keys(before?.hashes ?? {});
     return { ...unchanged, settings: edited.map(defaultOf), record: undefined, edited };
@@ -208,9 +210,9 @@ function confChangeOf(dir: ClusterDirectory, { conf, settings, resets }: UserSet
   };
 }
 
-/** False if the user's redis.conf differs from the one that the nodes were started with. */
-export function hasCurrentConf(dir: ClusterDirectory, options: UserSettings): boolean {
-  return confChangeOf(dir, options).edited.length === 0;
+/** Returns the directives in which the user's redis.conf differs from the one that the nodes were started with. */
+export function editedDirectives(dir: ClusterDirectory, options: UserSettings = { settings: [] }): readonly string[] {
+  return confChangeOf(dir, options).edited;
 }
 
 /** Returns the directives for a start. An option replaces the file's directive, except that modules add up. */

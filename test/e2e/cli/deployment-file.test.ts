@@ -78,11 +78,6 @@ test('a key that is removed from the file loses its effect, and the data stays',
   ok('up --detach --config timeout=77');
   ok('cli set a 1');
   write(server('cache', `port = ${port}`));
-  expect(run('up --detach')).toMatchObject({
-    code: 1,
-    err: expect.stringMatching(/running with password, tls.*no longer/),
-  });
-  ok('down');
   expect(ok('up --detach')).not.toContain('REST');
   const plain = (line: string) => ok(`cli -p ${port} ${line}`);
   const values = ['hz', 'maxmemory', 'appendonly', 'timeout'].map((name) => plain(`config get ${name}`).split('\n')[1]);
@@ -98,7 +93,7 @@ test("a cluster bus makes way for another deployment's port, and the cluster sur
   ok('cli -c set a 1');
   ok('down');
   write(`[shards]\nnodes = 2\nport = ${port}\n${server('cache', `port = ${port + 10_000}`)}`);
-  expect(ok('up --detach')).not.toContain('proxy');
+  expect(ok('up --detach')).not.toContain('the proxy');
   expect(ok(`cli -p ${port + 1} cluster nodes`)).toContain(`:${port}@${port + 10_100}`);
   ok('node kill shards node-1');
   ok('node start shards node-1');
@@ -134,8 +129,8 @@ test('options that contradict the directory are refused', () => {
   write(server('cache'));
   ok('up --detach');
   ok('down');
-  write(server('cache', 'replicas = 1'));
-  expect(run('up --detach').err).toMatch(/sextet.toml:3: .* contains 1 server .*down --delete cache/);
+  write('[cache]\nsentinel = true\n');
+  expect(run('up --detach').err).toMatch(/sextet.toml:1: .* contains a standalone server.*down --delete cache/);
   rmSync(join(cwd, 'sextet.toml'));
   for (const flag of ['--cluster', '--nodes=3', '--primaries=3'])
     expect(run(`up --detach --dir sextet-data/cache ${flag}`).err).toContain('contains a standalone server');

@@ -147,7 +147,7 @@ export async function finishAofSwitch(node: ManagedNode): Promise<void> {
 const SAVE_POLLING = { everyMs: 50, atMostMs: 60_000 };
 
 /** A node refuses SAVE while it loads or writes a snapshot, as in a full sync. */
-async function save(connection: Connection): Promise<void> {
+export async function save(connection: Connection): Promise<void> {
   const attempt = async () => {
     const reply = await connection.ask('SAVE');
     return reply instanceof ReplyError && /^LOADING|in progress/.test(reply.text) ? null : reply;

@@ -1,0 +1,189 @@
+/**
+ * Applies the edits of sextet.toml to deployments that exist, up to the point where `up` starts them as usual.
+ *
+ *    check every deployment ─▶ add and remove nodes ─▶ stop the nodes that need other settings or ports
+ *
+ * The checks change nothing. If the start fails all the same, `resume` brings back the nodes as they were.
+ */
+import { existsSync, rmSync } from 'node:fs';
+import { fieldOf } from '../../client/info.js';
+import { withBusPorts } from '../../deploy/ports.js';
+import { settingsIn, valueIn, withSettings } from '../../deploy/redis-conf.js';
+import { serverCommand } from '../../deploy/spawn.js';
+import { refusedDirective } from '../../embed/directive-check.js';
+import { isPortFree } from '../../server/net/port-probe.js';
+import { claimDirectory } from '../../tools/running/directory-claim.js';
+import { type DiscoveredNode, discoverNodes, isRunning, pausedNodes } from '../../tools/running/discovery.js';
+import { stopDeployment } from '../../tools/running/down.js';
+import { describeKilled } from '../../tools/running/stop.js';
+import { sentinelsOf, serversOf } from '../../tools/sentinel/local.js';
+import { startStopped } from '../../tools/admin/local-members.js';
+import { startCluster } from '../../tools/up/cluster.js';
+import type { ClusterDirectory } from '../../tools/up/cluster-directory.js';
+import { describeTakenPort } from '../../tools/up/port-owner.js';
+import { NodeFiles } from '../../tools/up/recovery/node-files.js';
+import { objectionTo } from '../../tools/up/trial.js';
+import { userSettingsOf } from '../../tools/up/user-settings.js';
+import { UserError } from '../../tools/user-error.js';
+import { until } from '../../tools/wait.js';
+import { applyProxyOptions, stopLocalProxy } from '../proxy/local.js';
+import type { Terminal } from '../terminal.js';
+import { describeEdits } from './edits.js';
+import { FILE_NAME } from './file.js';
+import { type Job, labelOf, settingsOf } from './job.js';
+import { needsRestart, overlap } from './keys.js';
+import { reshape } from './reshape.js';
+import { setPaused } from '../../tools/running/processes.js';
+
+/** A foreground `sextet up` gives up a directory when its nodes have stopped. */
+const CLAIM_POLLING = { everyMs: 20, atMostMs: 10_000 };
+
+export function hasEdits({ edits }: Job): boolean {
+  return edits !== null && (edits.hasNewShape || edits.keys.length + edits.directives.length > 0);
+}
+
+async function withNodes<T>(
+  dir: ClusterDirectory,
+  use: (nodes: readonly DiscoveredNode[]) => Promise<T> | T,
+): Promise<T> {
+  const description = dir.describe();
+  const nodes = description === null || dir.running() === null ? [] : await discoverNodes(dir, description);
+  try {
+    return await use(nodes);
+  } finally {
+    for (const { connection } of nodes) connection?.close();
+  }
+}
+
+export function hasRunningNodes(dir: ClusterDirectory): Promise<boolean> {
+  return withNodes(dir, (nodes) => nodes.some(isRunning));
+}
+
+function portsIn(dir: ClusterDirectory): number[] {
+  const { members = [] } = dir.describe() ?? {};
+  return [...serversOf({ members }), ...sentinelsOf({ members })].map(({ port }) => port);
+}
+
+/** True if running nodes have other settings or ports than the job. */
+export function mustRestart({ edits, options, dir }: Job): boolean {
+  if (edits === null) return false;
+  // A flag may have set the value that the table now has.
+  const isNew = (key: string): boolean =>
+    edits.entries[key] === undefined || edits.before.flags[key] !== edits.entries[key];
+  const hasOtherPorts = options.namedPorts.length > 0 && String(options.namedPorts) !== String(portsIn(dir));
+  const changesPorts = edits.hasNewShape || edits.keys.some((key) => overlap(key, 'port'));
+  const hasSettings = edits.directives.length > 0 || edits.keys.some((key) => needsRestart(key) && isNew(key));
+  return hasSettings || options.forgetsPorts || (hasOtherPorts && changesPorts);
+}
+
+/** Throws if the edits would fail or lose data. `all` has the other deployments too, which may give up a port. */
+export async function checkEdits(job: Job, all: readonly Job[], root: string): Promise<void> {
+  const { dir, options } = job;
+  const refuse = (problem: string): never => {
+    throw new UserError(`Cannot apply ${FILE_NAME}, and nothing has changed. ${problem}`);
+  };
+  const { settings } = userSettingsOf(dir, { ...options, settings: settingsOf(options) }, options.shape.nodes);
+  const lines = settingsIn(withSettings('', settings)).filter(([name]) => name !== '');
+  const compat = valueIn(withSettings(dir.firstConfig, settings), 'compat') as typeof options.compat;
+  const refused =
+    job.edits?.directives.length || job.edits?.keys.includes('conf') ? refusedDirective(lines, compat) : null;
+  if (refused !== null) refuse(`${refused.name}: ${refused.reason}`);
+  const ownPorts = all.filter(hasEdits).flatMap((other) => withBusPorts(portsIn(other.dir), true));
+  const wanted =
+    job.edits?.hasNewShape && options.namedPorts.length > 0 ? job.edits.spec.namedPorts : options.namedPorts;
+  for (const port of withBusPorts(wanted, options.kind === 'cluster'))
+    if (!ownPorts.includes(port) && !job.layout.avoidPorts?.includes(port) && !(await isPortFree(port)))
+      refuse(`${await describeTakenPort(port)} Stop that process, or change the port in ${FILE_NAME}`);
+  await withNodes(dir, async (nodes) => {
+    for (const member of serversOf(dir.describe()!)) {
+      const connection = nodes.find((node) => node.member.name === member.name)?.connection ?? null;
+      if (connection && fieldOf(await connection.text('INFO', 'replication'), 'role') === 'slave') continue;
+      const objection = await objectionTo(settings, dir, member, connection, serverCommand(root, process.env));
+      if (objection === null) continue;
+      const advice = `Undo the edit, or delete the data with "sextet down --delete ${job.name}"`;
+      refuse(`With its data and the new settings, ${member.name} fails: ${objection.replace(/\.$/, '')}.\n${advice}`);
+    }
+  });
+}
+
+/** Prints the edits, and adds or removes nodes. A stopped deployment runs for as long as that takes. */
+export async function applyShape(job: Job, terminal: Terminal, root: string): Promise<void> {
+  const { dir, edits } = job;
+  if (edits === null) return;
+  terminal.print(`${labelOf(job)}Applying ${FILE_NAME}: ${describeEdits(edits).join('; ')}.`);
+  if (!edits.hasNewShape) return;
+  const wasRunning = await hasRunningNodes(dir);
+  if (wasRunning)
+    await terminal.withProgress((progress) => startStopped(dir, serverCommand(root, process.env), progress));
+  // The user may have changed the ports because the old ones are in use.
+  else await resume(job, edits.keys.some((key) => overlap(key, 'port')) ? 0 : null, terminal, root);
+  try {
+    await reshape(dir, edits, labelOf(job), terminal, root);
+  } finally {
+    if (!wasRunning) await stop(job, terminal);
+  }
+}
+
+/** Stops the nodes so that the next start has their keys, and what the user has set while they were running. */
+export async function stopForRestart(job: Job, terminal: Terminal): Promise<void> {
+  terminal.print(`${labelOf(job)}Restarting the nodes with their data.`);
+  for (const { pid } of pausedNodes(job.dir, job.dir.describe()?.members ?? [])) await setPaused(pid, false);
+  await withNodes(job.dir, async (nodes) => {
+    for (const { member, connection } of nodes) {
+      if (connection === null || member.isSentinel) continue;
+      const info = await connection.text('INFO', 'everything');
+      if (/^cmdstat_(config\|set|acl\|(set|del)user):calls=[1-9]/m.test(info))
+        await connection.ask('CONFIG', 'REWRITE');
+      // Only a node with a save point saves when it shuts down.
+      if (fieldOf(info, 'aof_enabled') === '0') await connection.call('CONFIG', 'SET', 'save', '86400 1');
+    }
+  });
+  await stop(job, terminal);
+}
+
+/**
+ * Returns a function that deletes the snapshots which have only carried the keys through a check or a restart. For
+ * nodes without persistence, a later start would otherwise bring old keys back.
+ */
+export function snapshotCleanupFor(dir: ClusterDirectory): () => void {
+  const filesOf = (): NodeFiles[] => serversOf(dir.describe() ?? { members: [] }).map((one) => new NodeFiles(dir, one));
+  const own = filesOf()
+    .filter(({ dumpPath }) => existsSync(dumpPath))
+    .map(({ dumpPath }) => dumpPath);
+  return () => {
+    for (const { member, wantsAof, dumpPath } of filesOf())
+      if (!wantsAof && valueIn(dir.configOf(member) ?? '', 'save') === '' && !own.includes(dumpPath))
+        rmSync(dumpPath, { force: true });
+  };
+}
+
+async function stop(job: Job, terminal: Terminal): Promise<void> {
+  await stopLocalProxy(job.dir);
+  const { killed } = await terminal.withProgress((progress) => stopDeployment(job.dir, progress));
+  for (const name of killed) terminal.printError(labelOf(job) + describeKilled(name));
+}
+
+/** Starts a stopped deployment in the background, with the settings in its directory. */
+export async function resume({ dir, layout }: Job, port: 0 | null, terminal: Terminal, root: string): Promise<void> {
+  const claim = await until(() => claimDirectory(dir.path), CLAIM_POLLING);
+  if (claim === null) throw new UserError(`Another "sextet up" is using ${dir.displayPath}`);
+  try {
+    const { members = [], replicas = 0 } = dir.describe() ?? {};
+    const shape = { nodes: serversOf({ members }).length, replicas };
+    const options = {
+      ...layout,
+      ...shape,
+      port,
+      settings: [],
+      keepsConf: true,
+      server: serverCommand(root, process.env),
+    };
+    const cluster = await terminal.withProgress((progress) =>
+      startCluster(dir, options, progress, new AbortController().signal),
+    );
+    cluster.detach();
+    await applyProxyOptions(dir, { proxy: false, proxyPort: null, noProxy: false, detach: true }, terminal, root);
+  } finally {
+    claim.drop();
+  }
+}
