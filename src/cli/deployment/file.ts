@@ -11,7 +11,7 @@ import { DIR_OPTION } from '../common-options.js';
 import { isAddress } from '../endpoints.js';
 import { flagOf, type OptionSpec, UsageError } from '../subcommand.js';
 import { DEPLOYMENT_OPTIONS } from './options.js';
-import { settingOf } from '../../deploy/redis-conf.js';
+import { configArgumentsOf } from './config-table.js';
 
 export const FILE_NAME = 'sextet.toml';
 
@@ -148,8 +148,7 @@ function specOf(key: string, value: unknown): OptionSpec<unknown> {
 
 /** An error never shows the value, which may be a password. */
 function textsOf(key: string, { flags }: OptionSpec<unknown>, value: unknown): string[] {
-  if (key === 'config' && isTable(value))
-    return Object.entries(value).flatMap(([name, each]) => [each].flat().map((one) => directiveOf(name, one)));
+  if (key === 'config' && isTable(value)) return configArgumentsOf(value);
   const type = !flags.includes('<') ? 'boolean' : /<(n|port)>/.test(flags) ? 'number' : 'string';
   const values = LISTS.includes(key) ? [value].flat() : [value];
   if (values.every((each) => typeof each === type || (key === 'ports' && typeof each === 'number')))
@@ -161,9 +160,4 @@ function textsOf(key: string, { flags }: OptionSpec<unknown>, value: unknown): s
   };
   const advice = key === 'port' && Array.isArray(value) ? '. For a list, use ports' : '';
   throw new UsageError(`${key} must be ${LISTS.includes(key) ? 'a string or a list' : expected[type]}${advice}`);
-}
-
-function directiveOf(name: string, value: unknown): string {
-  if (typeof value === 'object') throw new UsageError(`config ${name} must be a string, a number, true or false`);
-  return settingOf(name, value as string | number | boolean).join('=');
 }
