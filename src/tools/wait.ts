@@ -5,12 +5,13 @@
  * noticeable to users. On timeout the helpers return null, so that the caller can report what it was waiting for.
  */
 import type { Timer } from '../base/host.js';
-import { realMonotonicMs, realTimeout } from '../server/real-timers.js';
+import { realTimeout } from '../server/real-timers.js';
+import { afterRunning, runningMs } from './running-time.js';
 
 export interface PollOptions {
   readonly everyMs: number;
   readonly atMostMs: number;
-  /** Default: real time. */
+  /** Default: the time for which this process has run. */
   readonly clock?: Clock;
 }
 
@@ -19,7 +20,7 @@ export interface Clock {
   sleep(ms: number): Promise<void>;
 }
 
-const REAL_CLOCK: Clock = { now: realMonotonicMs, sleep: pause };
+const REAL_CLOCK: Clock = { now: runningMs, sleep: pause };
 
 export function pause(ms: number): Promise<void> {
   return new Promise((resolve) => realTimeout(ms, resolve, { ref: true }));
@@ -41,7 +42,7 @@ export async function until<T>(poll: () => Promise<T | null>, options: PollOptio
 export async function within<T>(ms: number, promise: Promise<T>): Promise<T | null> {
   let timer: Timer | undefined;
   const tooLate = new Promise<null>((resolve) => {
-    timer = realTimeout(ms, () => resolve(null), { ref: true });
+    timer = afterRunning(ms, () => resolve(null));
   });
   try {
     return await Promise.race([promise, tooLate]);

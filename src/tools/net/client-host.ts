@@ -6,7 +6,8 @@ import { connect } from 'node:net';
 import type { ByteLink, Host } from '../../base/host.js';
 import { type Address, formatAddress } from '../../client/address.js';
 import { unintercepted } from '../../server/net/unintercepted.js';
-import { realMonotonicMs, realTimeout, realWallMs } from '../../server/real-timers.js';
+import { realMonotonicMs, realWallMs } from '../../server/real-timers.js';
+import { afterRunning, runningMs } from '../running-time.js';
 import { certificateExpiryOf, connectSecurely, type Tls, TlsError } from '../tls/secure.js';
 import type { Clock } from '../wait.js';
 
@@ -41,7 +42,7 @@ export const REAL_HOST: ClientHost = {
   monotonicMs: realMonotonicMs,
   wallMs: realWallMs,
   random: () => Math.random(),
-  after: (ms, run) => realTimeout(ms, run, { ref: true }),
+  after: afterRunning,
   dial(address, tls, { onUp, onBytes, onDown }) {
     const isSecure = tls !== null && 'host' in address;
     const target = 'host' in address ? { host: address.host, port: address.port } : { path: address.path };
@@ -67,8 +68,13 @@ export function sleep(host: ClientHost, ms: number): Promise<void> {
   return host.elapse?.(ms) ?? new Promise((resolve) => host.after(ms, resolve));
 }
 
+/** The clock for timeouts. Unlike `monotonicMs`, it omits the pauses of this process, which virtual time never has. */
+export function runningMsOf(host: ClientHost): number {
+  return host.monotonicMs === realMonotonicMs ? runningMs() : host.monotonicMs();
+}
+
 export function clockOf(host: ClientHost = REAL_HOST): Clock {
-  return { now: () => host.monotonicMs(), sleep: (ms) => sleep(host, ms) };
+  return { now: () => runningMsOf(host), sleep: (ms) => sleep(host, ms) };
 }
 
 export function labelOf(address: ServerAddress): string {

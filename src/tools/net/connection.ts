@@ -15,7 +15,15 @@ import { encodeRequest } from '../../resp/encode-request.js';
 import { type Reply, ReplyError } from '../../resp/reply-parser.js';
 import { type Tls, TlsError } from '../tls/secure.js';
 import { UserError } from '../user-error.js';
-import { type ClientHost, labelOf, REAL_HOST, type ServerAddress, sleep, type Transport } from './client-host.js';
+import {
+  type ClientHost,
+  labelOf,
+  REAL_HOST,
+  runningMsOf,
+  type ServerAddress,
+  sleep,
+  type Transport,
+} from './client-host.js';
 import { errorOf, Interrupted, NoReply, NotRedisError } from './errors.js';
 import { ReplyDecoder, releaseAll, type SpooledReply } from './reply-decoder.js';
 
@@ -178,7 +186,7 @@ export class Connection<Where extends ServerAddress = Address> {
 
   /** How long the server has sent nothing although it owes a reply. */
   get silentMs(): number {
-    return this.exchanges.length === 0 ? 0 : this.host.monotonicMs() - this.heardAt;
+    return this.exchanges.length === 0 ? 0 : runningMsOf(this.host) - this.heardAt;
   }
 
   /** The size and the number of the commands that await their replies. */
@@ -199,7 +207,7 @@ export class Connection<Where extends ServerAddress = Address> {
     if (this.lost !== null) return Promise.reject(this.lost);
     return new Promise((resolve, reject) => {
       if (this.exchanges.push({ bytes: bytes.length, count, spools, replies: [], resolve, reject }) === 1)
-        this.heardAt = this.host.monotonicMs();
+        this.heardAt = runningMsOf(this.host);
       if (this.timer === null && Number.isFinite(this.silenceMs)) this.watchSilence();
       this.write(bytes);
     });
@@ -214,9 +222,9 @@ export class Connection<Where extends ServerAddress = Address> {
    * binary argument, which may be a user's data, and no argument of AUTH.
    */
   async call(...args: Argument[]): Promise<Reply> {
-    const deadline = this.host.monotonicMs() + this.silenceMs;
+    const deadline = runningMsOf(this.host) + this.silenceMs;
     let reply = await this.ask(...args);
-    while (reply instanceof ReplyError && reply.code === 'LOADING' && this.host.monotonicMs() < deadline) {
+    while (reply instanceof ReplyError && reply.code === 'LOADING' && runningMsOf(this.host) < deadline) {
       await sleep(this.host, LOADING_RETRY_MS);
       reply = await this.ask(...args);
     }
@@ -287,7 +295,7 @@ export class Connection<Where extends ServerAddress = Address> {
     const foreign = this.hasReplied ? null : NotRedisError.of(this.name, bytes);
     this.hasReplied = true;
     if (foreign !== null) return this.fail(foreign);
-    this.heardAt = this.host.monotonicMs();
+    this.heardAt = runningMsOf(this.host);
     this.onBytes(bytes);
     if (this.unread !== null) {
       if (this.unread.push(bytes) > 1) this.transport.pauseReading();
@@ -311,7 +319,7 @@ export class Connection<Where extends ServerAddress = Address> {
   }
 
   private watchSilence(): void {
-    const leftMs = this.heardAt + this.silenceMs - this.host.monotonicMs();
+    const leftMs = this.heardAt + this.silenceMs - runningMsOf(this.host);
     this.timer = null;
     if (this.exchanges.length === 0) return;
     if (leftMs > 0) this.timer = this.host.after(leftMs, () => this.watchSilence());
