@@ -12,7 +12,7 @@ import type { AclCheck } from './selector.js';
 /** The allowed database numbers in ascending order, or null for all databases. */
 export type AllowedDatabases = ReadonlySet<number> | null;
 
-const DATA_CATEGORIES = CATEGORY.KEYSPACE | CATEGORY.READ | CATEGORY.WRITE;
+export const DATA_CATEGORIES = CATEGORY.KEYSPACE | CATEGORY.READ | CATEGORY.WRITE;
 const MAX_DATABASE = 2 ** 31 - 1;
 /** The arguments that name a database. COPY has an option instead. */
 const DATABASE_ARGUMENTS = new Map([

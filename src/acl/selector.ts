@@ -28,7 +28,7 @@ const READS = 1;
 const WRITES = 2;
 const KEY_PREFIX = ['', '%R~', '%W~', '~'];
 /** Maps the part of a key rule before `~` to the permissions that it grants. */
-const PERMISSIONS = new Map([
+export const PERMISSIONS = new Map([
   ['', READS | WRITES],
   ['%r', READS],
   ['%w', WRITES],
@@ -77,7 +77,7 @@ const globOf = (text: string): Glob => new Glob(Buffer.from(text, 'latin1'));
  * Returns the permissions that a command needs for a key. A command that reads only metadata, such as whether the key
  * exists, needs neither READS nor WRITES.
  */
-function requiredPermissions(keyFlags: number): number {
+export function requiredPermissions(keyFlags: number): number {
   return ((keyFlags & KEY_FLAG.ACCESS) !== 0 ? READS : 0) | ((keyFlags & WRITING) !== 0 ? WRITES : 0);
 }
 

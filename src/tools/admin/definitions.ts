@@ -1,5 +1,5 @@
 /** What a node needs besides keys in order to serve slots: the cluster's ACL users, function libraries and indexes. */
-import { fieldOf } from '../../client/info.js';
+import { fieldOf, parseInfo } from '../../client/info.js';
 import { ReplyError } from '../../resp/reply-reader.js';
 import { withoutArguments } from '../net/errors.js';
 import { arrayOf } from '../net/reply-decoder.js';
@@ -54,7 +54,7 @@ async function usersToCopy(operator: Operator, sources: readonly Server[], to: S
   for (const [i, from] of sources.entries()) {
     const wanted = lists[i];
     if (!wanted || !present) continue;
-    const gaps = userGaps(wanted, present, isSameVersion(from.info, to.info)).filter(
+    const gaps = userGaps(wanted, present, [from.info, to.info].map(parseInfo)).filter(
       ({ what }) => isNew || what === 'missing' || what === 'login',
     );
     const refused = gaps.filter(({ what }) => !operator.hasLaunched?.(to) || !(isNew || what === 'missing'));

@@ -1,4 +1,11 @@
 /** ACL users are not replicated, and do not move with slots. Clients log in to each node with the same credentials. */
+import { type Comparison, rulesCover } from '../../acl/rule-cover.js';
+import { ALL_MODULE_NAMES } from '../../base/modules.js';
+import { PROFILES } from '../../base/profiles.js';
+import { field, type Fields } from '../../client/info.js';
+import { commandsOf } from '../../commands/table.js';
+import { BUILTIN_MODULES } from '../../modules/builtin.js';
+import { groupsWith } from '../../modules/groups.js';
 import { ReplyError } from '../../resp/reply-reader.js';
 import { arrayOf } from '../net/reply-decoder.js';
 import { ask, type CommandTarget, send } from './operations.js';
@@ -10,9 +17,6 @@ export interface UserGap {
   readonly user: string;
   readonly what: 'missing' | 'login' | 'password' | 'permissions';
 }
-
-/** Rules that are defaults in some versions, or that only restate how a list begins. */
-const NEUTRAL = /^(on|off|nopass|#.*|(skip-)?sanitize-payload|reset\w+|alldbs|-@all)$/;
 
 /** Parses the lines of ACL LIST. */
 export function parseUsers(lines: readonly string[]): Users {
@@ -27,11 +31,8 @@ export async function usersOf(node: CommandTarget): Promise<Users | null> {
     : parseUsers(arrayOf(reply).map((line) => (line as Buffer).toString('latin1')));
 }
 
-/**
- * Returns the enabled users of `wanted` whose clients would fail on a node with the users `present`. Versions list equal
- * command rules differently, so those are compared only with `isSameVersion`.
- */
-export function userGaps(wanted: Users, present: Users, isSameVersion: boolean): UserGap[] {
+/** Returns the enabled users of `wanted` whose clients would fail on a node with `present`. `infos` are both servers'. */
+export function userGaps(wanted: Users, present: Users, infos: readonly Fields[]): UserGap[] {
   return [...wanted].flatMap(([user, rules]): UserGap[] => {
     const own = present.get(user);
     const logins = rules.filter((rule) => rule === 'nopass' || rule.startsWith('#'));
@@ -41,19 +42,26 @@ export function userGaps(wanted: Users, present: Users, isSameVersion: boolean):
       return [{ user, what: 'login' }];
     // Such a node also rejects AUTH without a user name.
     if (user === 'default' && own.includes('nopass') && !rules.includes('nopass')) return [{ user, what: 'password' }];
-    return permits(own, rules, isSameVersion) ? [] : [{ user, what: 'permissions' }];
+    const isCovered = own.join(' ') === rules.join(' ') || rulesCover(own, rules, comparisonFor(infos));
+    return isCovered ? [] : [{ user, what: 'permissions' }];
   });
 }
 
-function permits(own: readonly string[], wanted: readonly string[], comparesCommands: boolean): boolean {
-  const isGranted = (rule: string): boolean => {
-    if (NEUTRAL.test(rule) || rule.startsWith('-') || own.includes(rule)) return true;
-    if (/^\(?\+/.test(rule)) return !comparesCommands || own.includes('+@all');
-    return own.includes(rule.startsWith('&') ? '&*' : '~*');
+/**
+ * Up to Redis 7.0, ACL LIST derives the rules from the server's own commands, so they say nothing about other commands.
+ * No table here has those of Redis 6.
+ */
+function comparisonFor(infos: readonly Fields[]): Comparison {
+  const versions = infos.map((info) => Number.parseFloat(field(info, 'redis_version')));
+  const profiles = infos.map((info, i) =>
+    info.has('valkey_version') ? 'valkey-9' : versions[i]! > 7 ? 'redis-8' : 'redis-7.0',
+  );
+  const profile = PROFILES[profiles.includes('redis-7.0') ? 'redis-7.0' : profiles[0]!];
+  return {
+    commands: commandsOf(groupsWith(BUILTIN_MODULES), profile, ALL_MODULE_NAMES),
+    isShared: (command) => profiles.every((name) => command.profiles.includes(name)),
+    skipsCommandRules: Math.min(...versions) < 7 && new Set(versions).size > 1,
   };
-  const isExtraDenial = (rule: string): boolean =>
-    rule.startsWith('-') && !NEUTRAL.test(rule) && !wanted.includes(rule);
-  return wanted.every(isGranted) && !(comparesCommands && own.some(isExtraDenial));
 }
 
 export function describeUserGap({ user, what }: UserGap): string {

@@ -4,7 +4,6 @@ import { count, field } from '../../client/info.js';
 import { describeHolder } from '../admin/lease.js';
 import { freeBytesOf } from '../admin/room.js';
 import { describeUserGap, parseUsers, type UserGap, userGaps } from '../admin/users.js';
-import { versionOf } from './consistency.js';
 import {
   type ClusterReport,
   type Finding,
@@ -69,6 +68,5 @@ function peersOf(server: ServerReport, report: ClusterReport): ServerReport[] {
 
 function gapsOf(wanted: ServerReport, present: ServerReport): UserGap[] {
   const usersOf = ({ users }: ServerReport) => parseUsers(users.map((line) => Buffer.from(line).toString('latin1')));
-  const programOf = (server: ServerReport): string => `${versionOf(server)} ${field(server.info, 'sextet_version')}`;
-  return userGaps(usersOf(wanted), usersOf(present), programOf(wanted) === programOf(present));
+  return userGaps(usersOf(wanted), usersOf(present), [wanted.info, present.info]);
 }

@@ -21,7 +21,7 @@ const SHARED_DIRECTIVES: readonly (readonly [directive: string, why: string])[] 
 ];
 
 /** Valkey reports a fixed `redis_version` of 7.2.4. */
-export function versionOf({ info }: ServerReport): string {
+function versionOf({ info }: ServerReport): string {
   if (info.has('valkey_version')) return `Valkey ${field(info, 'valkey_version')}`;
   return info.has('redis_version') ? `Redis ${field(info, 'redis_version')}` : '';
 }

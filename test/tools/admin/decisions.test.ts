@@ -72,6 +72,53 @@ test.each([
   expect(missingDataOf(fields(own), other && fields(other))).toBe(gap);
 });
 
+const serverOf = (version: string): Map<string, string> =>
+  new Map([['redis_version', version], ...(version === '7.2.4' ? [['valkey_version', '9.1.0'] as const] : [])]);
+const SERVERS = ['7.0.15', '7.0.15'].map(serverOf);
+
+// biome-ignore format: a table
+test.each<[wanted: string, present: string, isCovered: boolean, versions?: string]>([
+  ['~app:* +@all',                      '~app* +@all',                                   true],
+  ['~app* +@all',                       '~app:* +@all',                                  false],
+  ['~a[12]:? +@all',                    '~a1* ~a2* +@all',                               true],
+  ['~a[1-3]:? +@all',                   '~a1* ~a2* +@all',                               false],
+  ['~app:* +@all',                      '%R~app:* +@all',                                false],
+  ['%R~app:* +@all',                    '~app:* +@all',                                  true],
+  ['~app:* -@all +get',                 '%R~app:* -@all +get',                           true],
+  ['~app:* -@all +incr',                '%R~app* %W~app:* -@all +incr',                  false],
+  ['%W~app:* -@all +set',               '%R~app:* -@all +set',                           false],
+  ['&news.* -@all +publish',            '&news* -@all +publish',                         true],
+  ['&news.* -@all +psubscribe',         '&news* -@all +psubscribe',                      false],
+  ['&* +@all',                          'resetchannels +@all',                           false],
+  ['~* &* -@all +get',                  '~* resetchannels -@all +get',                   true],
+  ['~* alldbs +@all',                   '~* db=0 +@all',                                 false],
+  ['~* +@all',                          '~* resetdbs +@all',                             false],
+  ['~* db=0 +@all',                     '~* db=0,1 +@all',                               true],
+  ['~* db=0,1 +@all',                   '~* db=0 +@all (~* db=1 +@all)',                 true],
+  ['~* -@all +get +hget',               '~* -@all +@read',                               true],
+  ['~* -@all +@read',                   '~* -@all +get +hget',                           false],
+  ['~* -@all +get',                     '~* +@all -@dangerous',                          true],
+  ['~* +@all -keys +@read',             '~* +@all +@read -keys',                         false],
+  ['-@all +config|get',                 '-@all +config',                                 true],
+  ['-@all +config',                     '+@all -config|set',                             false],
+  ['-@all +select|0',                   '-@all +select',                                 true],
+  ['-@all +select|0',                   '-@all +select|1',                               false],
+  ['~* -@all +json.get',                '~* -@all +@json',                               true],
+  ['~* -@all +@json',                   '~* -@all +json.get',                            false],
+  ['~* -@all +@read',                   '~* +@all -@admin',                              true],
+  ['~* -@all +other.get +@other',       '~* -@all +other.get',                           false],
+  ['~a -@all +get (~b -@all +set)',     '~a ~b -@all +get +set',                         true],
+  ['~a -@all +get (~b -@all +set)',     '~b -@all +get (~a -@all +set)',                 false],
+  ['~a ~b -@all +get',                  '~a -@all +get (~b -@all +get)',                 true],
+  ['~a ~b -@all +mget',                 '~a -@all +mget (~b -@all +mget)',               false],
+  ['~* -@all +@read',                   '~* -@all +get',                                 false, '7.0.15 8.8.0'],
+  ['~* -@all +@hyperloglog +@bitmap',   '~* -@all +@bitmap +@hyperloglog',               true,  '8.8.0 7.0.15'],
+  ['~* -@all +@read',                   '~* -@all +get',                                 true,  '6.2.14 7.0.15'],
+])('userGaps() compares what "%s" and "%s" allow', (wanted, present, isCovered, versions = '7.2.4 7.2.4') => {
+  const [a, b] = [wanted, present].map((rules) => parseUsers([`user app on #a ${rules}`]));
+  expect(userGaps(a, b, versions.split(' ').map(serverOf))).toEqual(isCovered ? [] : [{ user: 'app', what: 'permissions' }]);
+});
+
 test.each([
   ['the same rules', 'on #a ~app:* resetchannels -@all +get', null],
   ['a second password and wider rules', 'on sanitize-payload #b #a ~* &* +@all', null],
@@ -83,14 +130,14 @@ test.each([
   ['a denied command', 'on #a ~* +@all -get', 'permissions'],
 ])('userGaps() for %s', (_, rules, what) => {
   const wanted = parseUsers(['user app on #a ~app:* resetchannels -@all +get', 'user old off #c -@all']);
-  expect(userGaps(wanted, parseUsers([`user app ${rules}`]), true)).toEqual(what ? [{ user: 'app', what }] : []);
-  expect(userGaps(wanted, parseUsers([]), true)).toEqual([{ user: 'app', what: 'missing' }]);
+  expect(userGaps(wanted, parseUsers([`user app ${rules}`]), SERVERS)).toEqual(what ? [{ user: 'app', what }] : []);
+  expect(userGaps(wanted, parseUsers([]), SERVERS)).toEqual([{ user: 'app', what: 'missing' }]);
 });
 
 test('userGaps() reports a default user that lacks its password, but not one that needs none anywhere', () => {
   const [guarded, open] = ['#a', 'nopass'].map((login) => parseUsers([`user default on ${login} ~* +@all`]));
-  expect(userGaps(guarded, open, true)).toEqual([{ user: 'default', what: 'password' }]);
-  expect(userGaps(open, open, true)).toEqual([]);
+  expect(userGaps(guarded, open, SERVERS)).toEqual([{ user: 'default', what: 'password' }]);
+  expect(userGaps(open, open, SERVERS)).toEqual([]);
 });
 
 test.each([
