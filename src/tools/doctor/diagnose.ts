@@ -22,6 +22,7 @@ import {
   linkDown,
   sameHost,
   tooFewForWrites,
+  withoutCandidate,
   withoutReplica,
 } from './replication.js';
 import { copyNotOnDisk, outOfSync, tooFewVoters, waitingShard } from './durability.js';
@@ -49,7 +50,7 @@ const RULES: readonly Rule[] = [
   withoutOwner, twoOwners, openSlots, staleOpenSlots,
   withoutAddress, addressOfAnother, outdatedOwnAddress, withoutHostname, handshakes, notInCluster, viewsThatDiffer,
   epochsThatDiffer, stateFail, busPort,
-  linkDown, farBehind, lateAcks, tooFewForWrites, withoutReplica, sameHost,
+  linkDown, farBehind, lateAcks, tooFewForWrites, withoutReplica, withoutCandidate, sameHost,
   certificate, failedSave, failedAppend, memory, loading, rejectedConnections,
   usersThatDiffer, libraries, changeInProgress, withoutRoom,
   clocks, versions, directives, failoverQuorum, primaryWithoutSlots, noPersistence,

@@ -146,6 +146,22 @@ export const withoutReplica: Rule = (report) => {
     : [{ ...wrong('has no replica to take over its slots if it fails', remedy), at }];
 };
 
+/** The flag in CLUSTER NODES is also there if CONFIG is denied. A replica's own line is the most recent. */
+export const withoutCandidate: Rule = (report) => {
+  const all = [...report.topology.members.values(), ...report.topology.unqueried];
+  return primariesOf(report).flatMap((primary) => {
+    const replicas = all.filter(({ primaryId, flags }) => primaryId === primary.id && !flags.includes('fail'));
+    const isBarred = replicas.length > 0 && replicas.every(({ flags }) => flags.includes('nofailover'));
+    if (!isBarred || primary.slots.length === 0) return [];
+    const names = some(replicas.map((line) => shownAt(line, report)));
+    const finding = wrong(
+      `will not be replaced if it fails, because each of its working replicas has cluster-replica-no-failover yes: ${names}`,
+      'on one of those replicas, run CONFIG SET cluster-replica-no-failover no, then CONFIG REWRITE',
+    );
+    return [{ ...finding, at: [shownAt(primary, report)] }];
+  });
+};
+
 /**
  * Reports a replica on the same host as its primary, unless the primary has another replica elsewhere. A single-host
  * cluster gets at most a hint.

@@ -20,6 +20,12 @@ function hosts(cluster: CapturedCluster, hostOf: (port: number) => string): void
 const ROWS: readonly Row[] = [
   ['a healthy cluster has no findings', () => {}],
 
+  [
+    'reports a shard whose replicas never fail over',
+    (w) => w.at(27104).change('nodes', 'myself,slave', 'myself,slave,nofailover'),
+    'wrong 27102: will not be replaced if it fails',
+  ],
+
   // access
   [
     'names what it could not check',
