@@ -1,6 +1,6 @@
 /**
  * The lease that allows one change of a cluster at a time. It is the name of the holder's connections, so it writes no
- * key, and ends when the nodes have run the holder's last command.
+ * key, and ends when the last of the connections on which it was taken is closed or lost.
  *
  * A command first names its connections to all nodes, and then lists the clients of each. Of two commands that share a
  * node, at least one therefore sees the other. Replicas are included, so that the lease survives a failover.
@@ -13,6 +13,8 @@ import { ask, type CommandTarget } from './operations.js';
 
 const PREFIX = 'sextet-change:';
 const LISTED_HOLDER = /^id=(\d+) addr=(\S+) .*? name=(sextet-change:([\w-]+):\S*)/gm;
+
+export const LEASE_ENDED = 'This command has lost its connections, and with them its lease to change the cluster.';
 
 export interface Holder {
   /** The name of its connections. */
@@ -48,14 +50,35 @@ export async function takeLease(nodes: readonly CommandTarget[], lease: string):
   return otherHolder(nodes, lease);
 }
 
-/** Like `takeLease`, for a caller whose plan would be outdated after a wait. */
-export async function requireLease(nodes: readonly CommandTarget[], operation: string): Promise<void> {
-  const holder = nodes[0] && (await takeLease(nodes, newLease(operation, nodes[0])));
-  if (holder) throw new Refusal(`${describeHolder(holder)}. Try again when it has ended`);
+/**
+ * Like `takeLease`, for the stand-in of redis-cli, whose plan would be outdated after a wait. redis-cli needs no
+ * permission for CLIENT, so a refusal of that command only returns a warning.
+ */
+export async function requireLease(nodes: readonly CommandTarget[], operation: string): Promise<string | null> {
+  const outcome = await takeLease(nodes, newLease(operation, nodes[0]!)).catch((error: unknown) =>
+    error instanceof Refusal ? error.problem : Promise.reject(error),
+  );
+  if (outcome === null || typeof outcome === 'string') return outcome;
+  throw new Refusal(`${describeHolder(outcome)}. Try again when it has ended`);
 }
 
-/** Adds further connections of the holder to its lease. */
-export async function extendLease(nodes: readonly CommandTarget[], lease: string): Promise<void> {
+/**
+ * Adds further connections to the lease that was taken on those of `held`. It is never taken anew: another command may
+ * have run meanwhile, and the holder would undo its result.
+ */
+export async function renewLease(
+  held: readonly CommandTarget[],
+  nodes: readonly CommandTarget[],
+  lease: string,
+): Promise<void> {
+  const lost = held.filter(({ connection }) => connection.isLost);
+  // The other command may be unable to reach the nodes that still have the lease.
+  if (lost.length === held.length || (lost.length > 0 && (await otherHolder(nodes, lease))))
+    throw new Refusal(LEASE_ENDED);
+  await extendLease(nodes, lease);
+}
+
+async function extendLease(nodes: readonly CommandTarget[], lease: string): Promise<void> {
   await Promise.all(nodes.map((node) => sendClient(node, 'SETNAME', lease)));
 }
 

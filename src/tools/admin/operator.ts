@@ -7,12 +7,12 @@
  * An operation keeps no journal. Each round decides from what the nodes report, so the last round verifies the result,
  * and a second run is the recovery. After a failover, the operation starts that second run itself.
  */
-import type { Endpoint } from '../net/access.js';
-import { type ClientHost, sleep } from '../net/client-host.js';
+import type { Credentials } from '../net/connection.js';
+import { type ClientHost, runningMsOf, sleep } from '../net/client-host.js';
 import type { Progress } from '../up/manager.js';
 import { UserError } from '../user-error.js';
 import { amend, ChangeError, Refusal } from './errors.js';
-import { describeHolder, extendLease, type Holder, newLease, takeLease } from './lease.js';
+import { describeHolder, type Holder, LEASE_ENDED, newLease, renewLease, takeLease } from './lease.js';
 import { electionTimeOf, missingAfter, primariesOf, replicasOf } from './operations.js';
 import type { Transfer } from './rebalance-plan.js';
 import { endpointOf, isReachable, type ReachableNode, type Survey, type SurveyedNode, withSurvey } from './survey.js';
@@ -64,42 +64,39 @@ export async function exclusively<T>(
       const lease = newLease(operation, nodes[0]);
       const holder = await takeLease(nodes, lease);
       if (holder !== null) return { holder, host: nodes[0].connection.host };
-      return {
-        result: await work(
-          holderOf(
-            lease,
-            operator,
-            nodes.map((node) => endpointOf(node, survey.credentials)),
-          ),
-        ),
-      };
+      try {
+        return { result: await work(holderOf(lease, operator, nodes, survey.credentials)) };
+      } catch (error) {
+        const isEnded = error instanceof UserError && nodes.every(({ connection }) => connection.isLost);
+        throw isEnded && !error.message.includes(LEASE_ENDED) ? amend(error, 'problem', LEASE_ENDED) : error;
+      }
     });
     if ('result' in outcome) return outcome.result;
     const { holder, host } = outcome;
     if (giveUpAt === undefined)
       operator.progress.note(`${describeHolder(holder)}. Waiting up to ${LEASE_WAIT_MS / 1000} seconds for it.`);
-    giveUpAt ??= host.monotonicMs() + LEASE_WAIT_MS;
-    if (host.monotonicMs() >= giveUpAt || operator.signal?.aborted)
+    giveUpAt ??= runningMsOf(host) + LEASE_WAIT_MS;
+    if (runningMsOf(host) >= giveUpAt || operator.signal?.aborted)
       throw new Refusal(`${describeHolder(holder)}. Try again when it has ended, or end its process`);
     // Two commands that have seen each other must not try again at the same moment.
     await sleep(host, Math.ceil(LEASE_RETRY_MS * (0.5 + host.random())));
   }
 }
 
-/** Returns an operator whose surveys belong to the lease. If its entry node fails, they start at one of `others`. */
-function holderOf(lease: string, operator: Operator, others: readonly Endpoint[]): Operator {
+/** Returns an operator whose surveys belong to the lease. If its entry node fails, they start at another of `held`. */
+function holderOf(lease: string, operator: Operator, held: readonly ReachableNode[], login: Credentials): Operator {
   const { signal } = operator;
   const surveyFrom = async <T>(work: (survey: Survey) => Promise<T>): Promise<T> => {
     let hasBegun = false;
     const begin = async (found: Survey): Promise<T> => {
       hasBegun = true;
-      await extendLease(found.nodes.filter(isReachable), lease);
+      await renewLease(held, found.nodes.filter(isReachable), lease);
       return work(signal ? { ...found, nodes: found.nodes.map((node) => ({ ...node, signal })) } : found);
     };
     return operator.withSurvey(begin).catch(async (error) => {
-      for (const endpoint of others) {
+      for (const node of held) {
         if (hasBegun || !(error instanceof UserError)) break;
-        const outcome = await withSurvey(endpoint, begin).then(
+        const outcome = await withSurvey(endpointOf(node, login), begin).then(
           (result) => ({ result }),
           (failure) => (hasBegun ? Promise.reject(failure) : null),
         );

@@ -2,7 +2,7 @@
  * Finds the commands that a node would refuse, before an operation needs them. A server checks the name and the ACL
  * before the arguments, so a probe that could change anything has an invalid argument.
  */
-import { ReplyError } from '../../resp/reply-reader.js';
+import { type Reply, ReplyError } from '../../resp/reply-reader.js';
 import { firstFew } from '../user-error.js';
 import { Refusal } from './errors.js';
 import { askBatch, type CommandTarget } from './operations.js';
@@ -35,11 +35,16 @@ export type Need = readonly [node: CommandTarget, commands: readonly (keyof type
 /** A user may lack only the permission for the probe's key. */
 const REFUSED = /^NOPERM .*permissions to run|^ERR unknown (sub)?command/i;
 
+/** True if the server lacks the command or denies it, so that the reply says nothing about its arguments. */
+export function isRefused(reply: Reply | undefined): boolean {
+  return reply instanceof ReplyError && REFUSED.test(reply.text);
+}
+
 /** Describes each of the commands that the node refuses. */
 export async function refusalsOf([node, names]: Need): Promise<string[]> {
   const probes = names.map((name) => [...name.split(' '), ...PROBES[name]]);
   const replies = await askBatch(node, probes);
-  const refused = names.filter((_, i) => replies[i] instanceof ReplyError && REFUSED.test(replies[i].text));
+  const refused = names.filter((_, i) => isRefused(replies[i]));
   return refused.map((name) => `${node.member.name} refuses ${name}`);
 }
 

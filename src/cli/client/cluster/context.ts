@@ -2,6 +2,7 @@
 import { type Address, parseServerAddress } from '../../../client/address.js';
 import type { NodeLine } from '../../../client/cluster-nodes.js';
 import { fieldOf } from '../../../client/info.js';
+import { requireLease } from '../../../tools/admin/lease.js';
 import { viewOf } from '../../../tools/admin/operations.js';
 import { isReachable, type ReachableNode, reachServer, type Survey, withSurvey } from '../../../tools/admin/survey.js';
 import { describeAccess } from '../../../tools/doctor/access.js';
@@ -154,6 +155,11 @@ export class Context {
       }
       return work({ ...survey, nodes, entry: reachable[0] as ReachableNode, reachable, unreachable });
     });
+  }
+
+  async takeLease({ reachable }: Cluster, operation: string): Promise<void> {
+    const warning = await requireLease(reachable, operation);
+    if (warning !== null) this.terminal.printError(`Continuing without a lease, because ${warning}`);
   }
 
   close(): void {

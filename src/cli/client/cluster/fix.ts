@@ -1,5 +1,4 @@
 /** `--cluster fix`: checks the cluster, asks redis-cli's questions, repairs the slots and checks again. */
-import { requireLease } from '../../../tools/admin/lease.js';
 import { findBrokenSlots, planRepairs, runRepairs, type SlotRepair } from '../../../tools/admin/repair.js';
 import { isOpen } from '../../../tools/admin/repair-plan.js';
 import { DEFAULT_MIGRATE } from '../../../tools/admin/slot-keys.js';
@@ -34,7 +33,7 @@ export async function fix(context: Context, cluster: Cluster): Promise<boolean> 
   }
   const repairs = [...unasked, ...(await askToCover(context, planned.filter(needsConsent)))];
   if (repairs.length === 0) return false;
-  await requireLease(cluster.reachable, 'fix');
+  await context.takeLease(cluster, 'fix');
   await requireUnchanged(cluster);
   await runRepairs(cluster, repairs, migrateOptionsOf(options) ?? DEFAULT_MIGRATE, repairs.length === planned.length);
   return context.withCluster(cluster.entry.connection.address, (repaired) => printCheck(context, repaired));

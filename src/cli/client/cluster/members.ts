@@ -8,7 +8,6 @@ import {
   separateReplicas,
 } from '../../../tools/admin/create-plan.js';
 import { copyLibraries, librariesOf } from '../../../tools/admin/definitions.js';
-import { requireLease } from '../../../tools/admin/lease.js';
 import {
   contentOf,
   createCluster,
@@ -190,7 +189,7 @@ export function deleteNode(context: Context, entry: Address, nodeId: string): Pr
     if (node === undefined) throw new Refusal(`[ERR] No such node ID ${nodeId}`);
     if (node.line?.role === 'primary' && (node.line.slots.length > 0 || node.usage?.keys))
       throw new Refusal(`[ERR] Node ${node.member.name} is not empty! Move its slots with --cluster reshard first.`);
-    await requireLease(cluster.reachable, 'del-node');
+    await context.takeLease(cluster, 'del-node');
     context.print('>>> Making the other nodes forget it');
     await leaveCluster(cluster, node, { step: () => {}, note: (text) => context.print(`>>> ${text}`) });
     if (node.line !== null) context.print('>>> Sending CLUSTER RESET SOFT, so that it forgets them too');

@@ -1,5 +1,4 @@
 /** `--cluster reshard` and `rebalance`. */
-import { requireLease } from '../../../tools/admin/lease.js';
 import { replicasOf, spreadChanges } from '../../../tools/admin/operations.js';
 import type { Transfer } from '../../../tools/admin/rebalance-plan.js';
 import { balancesOf, planBalances, planReshard } from '../../../tools/admin/redis-cli-plans.js';
@@ -121,12 +120,13 @@ function numberOf(name: string, text: string): number {
 }
 
 async function move(
-  { options, program, terminal }: Context,
+  context: Context,
   cluster: Cluster,
   transfers: readonly Transfer<Primary>[],
   control: Pick<ReshardControl, 'advice' | 'onMoved'>,
 ): Promise<void> {
-  await requireLease(cluster.reachable, 'reshard');
+  const { options, program, terminal } = context;
+  await context.takeLease(cluster, 'reshard');
   // A node that has just joined refuses keys until its state is ok.
   await spreadChanges(cluster.reachable, { mustBeUp: true });
   const client = program.isShim ? `${program.isValkey ? 'valkey' : 'redis'}-cli` : `${terminal.program} cli`;
