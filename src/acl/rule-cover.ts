@@ -125,7 +125,7 @@ function accessesOf(command: Command | undefined): number[] {
   return isAny ? [...new Set(PERMISSIONS.values())] : command.keySpecs.map(({ flags }) => requiredPermissions(flags));
 }
 
-/** One selector must allow a whole request, but requests for different databases or single keys can use different ones. */
+/** One selector must allow a whole request, but requests for other databases or single keys can use other ones. */
 function partsOf(need: ListedSelector, command: Command | undefined): ListedSelector[] {
   const [spec, other] = command?.keySpecs ?? [];
   const hasOneKey = other === undefined && spec?.find === 'range' && spec.last === 0;

@@ -36,7 +36,7 @@ export function runningMs(): number {
   return readAt;
 }
 
-/** Like `setTimeout`, on the running clock. A short timer is an interval and no timeout, so a pause does not delay it. */
+/** Like `setTimeout`, on the running clock. A short timer is no timeout, so a pause does not delay it. */
 export function afterRunning(ms: number, run: () => void): Timer {
   if (ms <= PAUSE_MS) return realTimeout(ms, run, { ref: true });
   const dueAt = runningMs() + ms;

@@ -31,7 +31,7 @@ export async function usersOf(node: CommandTarget): Promise<Users | null> {
     : parseUsers(arrayOf(reply).map((line) => (line as Buffer).toString('latin1')));
 }
 
-/** Returns the enabled users of `wanted` whose clients would fail on a node with `present`. `infos` are both servers'. */
+/** Returns the enabled users of `wanted` whose clients would fail under `present`. Takes the INFO of both servers. */
 export function userGaps(wanted: Users, present: Users, infos: readonly Fields[]): UserGap[] {
   return [...wanted].flatMap(([user, rules]): UserGap[] => {
     const own = present.get(user);
