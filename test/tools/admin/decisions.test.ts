@@ -116,7 +116,8 @@ test.each<[wanted: string, present: string, isCovered: boolean, versions?: strin
   ['~* -@all +@read',                   '~* -@all +get',                                 true,  '6.2.14 7.0.15'],
 ])('userGaps() compares what "%s" and "%s" allow', (wanted, present, isCovered, versions = '7.2.4 7.2.4') => {
   const [a, b] = [wanted, present].map((rules) => parseUsers([`user app on #a ${rules}`]));
-  expect(userGaps(a, b, versions.split(' ').map(serverOf))).toEqual(isCovered ? [] : [{ user: 'app', what: 'permissions' }]);
+  const gaps = userGaps(a, b, versions.split(' ').map(serverOf));
+  expect(gaps).toEqual(isCovered ? [] : [{ user: 'app', what: 'permissions' }]);
 });
 
 test.each([
