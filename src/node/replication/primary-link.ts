@@ -349,9 +349,7 @@ export class PrimaryLink {
     return this.stream?.database ?? this.database;
   }
 
-  /**
-   * Sets the database in which the replication stream resumes. Called after a demotion and after loading an RDB file.
-   */
+  /** Sets the database in which the replication stream resumes. Called after loading an RDB file. */
   setStreamDatabase(index: number): void {
     this.database = index;
   }

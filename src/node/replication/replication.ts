@@ -215,8 +215,9 @@ export class Replication implements ChangeSink {
     if (!isFailover || !node.profile.failoverKeepsBlocked) node.blocking.endAll();
     if (wasPrimary) {
       this.log('notice', SYNTHESIZED);
+      // The stream's database stays: a cluster replica that has restarted comes here with the one from its RDB file. A
+      // demoted primary needs none, because its successor begins with a SELECT.
       primaryLink.canResume = true;
-      primaryLink.setStreamDatabase(0);
     }
     this.onRoleChange();
     node.server.oomScore.apply();
