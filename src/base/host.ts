@@ -267,7 +267,7 @@ export function replaceFile(files: Files, path: string, temporary: string, bytes
   }
 }
 
-function directoryOf(path: string): string {
+export function directoryOf(path: string): string {
   const end = Math.max(path.lastIndexOf('/'), path.lastIndexOf('\\'));
   if (end < 0) return '.';
   return end === 0 ? path.slice(0, 1) : path.slice(0, end);

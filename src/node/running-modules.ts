@@ -197,12 +197,16 @@ export class RunningModules {
     writer.moduleAux(records, () => definitions().flatMap(({ create }) => create));
   }
 
-  loadAux(record: AuxRecord): void {
+  /** Returns false if a part of the record was skipped. */
+  loadAux(record: AuxRecord): boolean {
     const { config, modules } = this.node;
     const { name } = moduleOfAux(config.builtinModules, record.name)!;
-    const count = this.instance(name).loadAux?.(record, this.warn) ?? 0;
+    const skipped: string[] = [];
+    const count = this.instance(name).loadAux?.(record, (message) => void skipped.push(message)) ?? 0;
+    for (const message of skipped) this.warn(message);
     if (count > 0 && !modules.some(({ module }) => module === name))
       this.warn(describeModuleOff(`Using the data of type ${record.name}`, name));
+    return skipped.length === 0;
   }
 
   private readonly warn = (text: string): void => this.node.log('warning', text);

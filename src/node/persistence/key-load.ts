@@ -9,6 +9,7 @@ import type { FeedResult, LoadOptions, LoadTarget } from '../../persistence/load
 import type { AuxRecord } from '../../persistence/module-aux.js';
 import { describeSkippedModules, RdbLoader } from '../../persistence/rdb-reader.js';
 import type { Node } from '../node.js';
+import { keepCopy } from './kept-files.js';
 
 const MEGABYTE = 1024 * 1024;
 /** The maximum number of skipped empty keys to name in the log. */
@@ -24,6 +25,7 @@ export class KeyLoad {
   readonly pendingAux: AuxRecord[] = [];
   private readonly isChecked: boolean;
   private hasLoggedAux = false;
+  private hasPartialAux = false;
 
   constructor(
     private readonly node: Node,
@@ -42,7 +44,10 @@ export class KeyLoad {
       moduleAux: {
         knows: (name) => moduleOfAux(config.builtinModules, name) !== undefined,
         take: (record) => {
-          if (target === engine) return node.runningModules.loadAux(record);
+          if (target === engine) {
+            if (!node.runningModules.loadAux(record)) this.hasPartialAux = true;
+            return;
+          }
           // The record is applied after the old data is gone, when the load can no longer fail.
           moduleOfAux(config.builtinModules, record.name)?.aux?.check(record, (name) => node.host.library?.(name));
           this.pendingAux.push(record);
@@ -51,6 +56,12 @@ export class KeyLoad {
       skipped: (key) => this.skipped(key),
     });
     node.storage.saving.loaded({ usedMemBytes: 0 });
+  }
+
+  /** Call after loading a local file. Keeps a copy if module data was skipped, and returns false if that fails. */
+  keepSkippedData(path: string): boolean {
+    const isComplete = !this.hasPartialAux && this.loader.skippedModules.size === 0;
+    return isComplete || keepCopy(this.node, path, `Some module data in ${path} was not loaded`);
   }
 
   feed(bytes: Uint8Array): FeedResult {

@@ -12,6 +12,7 @@ import { emptyBitmap, SLOT_COUNT, setSlot, slotsIn } from '../../slots/slot-set.
 import type { Node } from '../node.js';
 import type { Loading } from '../replication/sync-loader.js';
 import { AofLoad, findAof } from './aof/aof-load.js';
+import { keepCopy } from './kept-files.js';
 import { describeOutOfMemory } from './key-load.js';
 import { type Load, LOAD_SLICE_MS, CHUNK_BYTES } from './load.js';
 import { KeyThrottle } from './key-throttle.js';
@@ -80,9 +81,18 @@ export class StartupLoader {
     aof.state = 'on';
     const found = findAof(this.node, aof);
     if (found === 'failed') return this.exit();
+    if (typeof found === 'string' && !this.keepRdb()) return this.exit();
     if (found === 'nothing') return this.openAof();
     if (found === 'empty') return this.logAofLoaded();
     this.run(found.load);
+  }
+
+  /** As in Redis, a server without an AOF starts empty even if it has an RDB file. Its first save replaces that file. */
+  private keepRdb(): boolean {
+    const { node } = this;
+    const path = node.config.dbfilename;
+    if ((node.host.files.size(path) ?? 0) === 0) return true;
+    return keepCopy(node, path, `The server starts empty: appendonly is on, so ${path} is not loaded`);
   }
 
   private run(load: Load): void {

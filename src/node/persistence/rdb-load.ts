@@ -10,10 +10,15 @@ import { HEADER_ERRORS, readHeader } from '../../persistence/versions/rdb-versio
 import type { FeedResult } from '../../persistence/load-types.js';
 import type { RdbLoader } from '../../persistence/rdb-reader.js';
 import type { Node } from '../node.js';
+import { keepCopy } from './kept-files.js';
 import { KeyLoad } from './key-load.js';
 import { CHUNK_BYTES, type Load, type LoadStep, loadAtOnce } from './load.js';
 
 const SHORT_READ = 'Short read or OOM loading DB. Unrecoverable error, aborting now.';
+const NOT_KEPT =
+  'FATAL: The next save would destroy the data that was not loaded. Make room for the copy, and start again.';
+/** A snapshot that was taken from a diskless sync can end with its delimiter. */
+const EOF_MARK_BYTES = 40;
 /** The errors for an invalid RDB header. After one of these, Redis also logs "Invalid argument" (EINVAL). */
 const NO_SUCH_FORMAT = Object.values(HEADER_ERRORS);
 
@@ -66,10 +71,20 @@ export class RdbLoad implements Load {
     return part.length === 0 ? this.failed(SHORT_READ) : this.toLoadStep(this.keys.feed(part));
   }
 
-  /** Maps the loader's result to a load step. Bytes after the end of the RDB are ignored. */
+  /** Maps the loader's result to a load step. */
   private toLoadStep(fed: FeedResult): LoadStep {
     if (fed.kind === 'broken') return this.failed(fed.reason);
-    return fed.kind === 'more' ? 'more' : this.keepLibraries();
+    if (fed.kind === 'more') return 'more';
+    if (this.keepLibraries() === 'failed') return 'failed';
+    return this.keepSkippedData(this.loadedBytes - fed.rest) ? 'done' : this.failed(NOT_KEPT);
+  }
+
+  /** The bytes after the end of the RDB are commands if the file is an AOF with a preamble. */
+  private keepSkippedData(end: number): boolean {
+    const { node, path } = this;
+    const rest = this.totalBytes - end;
+    if (rest <= EOF_MARK_BYTES) return this.keys.keepSkippedData(path);
+    return keepCopy(node, path, `The ${rest} bytes after the snapshot in ${path} were not loaded`);
   }
 
   private keepLibraries(): LoadStep {

@@ -4,7 +4,8 @@
  *   temp-appendonly.aof.manifest ──▶ fsync ──▶ rename to appendonly.aof.manifest ──▶ fsync of the directory
  *
  * A crash at any point leaves either the old or the new manifest. A file is created before the manifest lists it, and
- * is deleted only after the manifest no longer needs it.
+ * is deleted only after the manifest no longer needs it. A file that the manifest does not list was not loaded, so it is
+ * set aside when its name is needed. The manifest may have been lost, or replaced by an older one.
  */
 import { discardFile, type AppendFile, messageOf, writeDurably } from '../../../base/host.js';
 import {
@@ -20,6 +21,7 @@ import {
   withoutHistory,
 } from '../../../persistence/aof/manifest.js';
 import type { Node } from '../../node.js';
+import { setAside } from '../kept-files.js';
 
 const WORKING_DIR = '.';
 
@@ -177,7 +179,9 @@ export class AofDirectory {
 
   /** Opens an incremental file. Returns null on failure. */
   open(name: string, how: 'new' | 'append'): AppendFile | null {
+    const isOwn = name === tempIncrName(this.filename) || this.manifest.incrs.some((part) => part.name === name);
     try {
+      if (!isOwn) this.setAsideUnlisted(this.pathOf(name));
       return this.node.host.files.openForAppend(this.pathOf(name), how, this.incrPath);
     } catch (error) {
       this.node.log('warning', `Can't append to ${name}: ${messageOf(error)}`);
@@ -185,17 +189,22 @@ export class AofDirectory {
     }
   }
 
-  /** Renames a file. Returns the error, or null on success. */
+  /** Renames a file to a name that the manifest does not use yet. Returns the error, or null on success. */
   rename(from: string, to: string, replaces?: string): string | null {
     const { node } = this;
     const since = node.host.monotonicMs();
     try {
+      this.setAsideUnlisted(to);
       node.host.files.rename(from, to, replaces);
     } catch (error) {
       return messageOf(error);
     }
     node.diagnosis.events.addSample('aof-rename', node.host.monotonicMs() - since);
     return null;
+  }
+
+  private setAsideUnlisted(path: string): void {
+    setAside(this.node, path, `${path} was not loaded, because the AOF manifest does not list it`);
   }
 
   // ── cleanup ───────────────────────────────────────────────────────────────

@@ -18,6 +18,7 @@ import { diagnoseFile } from '../file-kinds.js';
 import type { Node } from '../../node.js';
 import { saysHeldKeys } from '../../replication/empty-snapshot.js';
 import type { UnappliedWrite } from '../../replication/apply-guard.js';
+import { keepCopy } from '../kept-files.js';
 import { KeyLoad } from '../key-load.js';
 import { describeRdbError } from '../rdb-load.js';
 import { Replayer } from './replayer.js';
@@ -25,6 +26,8 @@ import { Replayer } from './replayer.js';
 const HEAD_BYTES = 5;
 /** The number of commands that are replayed between two clock checks. */
 const BATCH_SIZE = 256;
+const COMMAND_START = /\r\n\*\d+\r\n\$\d+\r\n/;
+const SEARCHED_TAIL_BYTES = 16 * 1024 * 1024;
 const CORRUPT_TAIL = 'aof-load-corrupt-tail-max-size';
 const NOT_LAST = "Can't load the AOF: later files follow the incomplete one";
 
@@ -120,6 +123,7 @@ export class FileLoad {
     if (fed.kind === 'broken') return this.rdbFailed(fed.reason);
     const error = rdb === null ? null : this.node.storage.libraries.join(rdb.loader.libraries, 'append');
     if (error !== null) return this.rdbFailed(`Failed loading library, ${error}`);
+    if (rdb?.keepSkippedData(this.file.path) === false) return 'failed';
     this.node.replication.noteKeys(rdb !== null && saysHeldKeys(rdb.loader.aux));
     if (this.isOldStyle) this.node.log('notice', 'Replaying the commands after the snapshot.');
     this.beginTail(chunk.subarray(chunk.length - fed.rest));
@@ -217,7 +221,15 @@ export class FileLoad {
     }
     this.log(`The end of ${name} is incomplete.`);
     if (!file.isLast) return this.log(NOT_LAST);
+    const reason = `The incomplete command in ${name} contains other commands, so its length may be damaged`;
+    if (this.hidesCommands() && !keepCopy(node, file.path, reason)) return 'failed';
     return this.truncate(validUpTo, 'aof-load-truncated');
+  }
+
+  /** A length that has grown by damage makes all later commands look like one incomplete argument. */
+  private hidesCommands(): boolean {
+    const tail = this.node.host.files.readPart(this.file.path, this.reader?.validUpTo ?? 0, SEARCHED_TAIL_BYTES);
+    return COMMAND_START.test(Buffer.from(tail).toString('latin1'));
   }
 
   private truncate(validUpTo: number, directive: string): FileStep {
