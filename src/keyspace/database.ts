@@ -592,6 +592,16 @@ export class Database {
       engine.observer.keyChanged(this.index, request.buf, request.off[i], request.len[i], event);
   }
 
+  /**
+   * Like `wrote`, for a change that has no keyspace event and does not abort WATCH, such as the delivery of a stream
+   * entry. Clients can still read the change, so their caches are invalidated.
+   */
+  wroteSilently(request: Request, i: number, changes: number): void {
+    const { engine } = this;
+    engine.dirty += changes;
+    engine.observer?.keyChangedSilently?.(this.index, request.buf, request.off[i], request.len[i]);
+  }
+
   /** Emits a keyspace event for a key that the command has changed but does not name. */
   wroteEntry(e: number, event: number): void {
     const { feed, observer } = this.engine;

@@ -288,6 +288,7 @@ export class Engine {
   swap(a: number, b: number): void {
     this.observer?.replacing(a, b);
     this.observer?.replacing(b, a);
+    this.observer?.flushed?.();
     this.database(a).exchange(this.database(b));
     if (a !== b) for (const index of [a, b]) this.feed?.swapped(this.database(index));
   }

@@ -47,7 +47,7 @@ export const EVENT = Object.fromEntries(ROWS.map(([, name], id) => [name, id])) 
 export const EVENT_CLASS: readonly string[] = ROWS.map(([letter]) => letter);
 export const EVENT_NAME: readonly string[] = ROWS.map(([, name]) => name.split('/')[0]);
 
-/** Events for which Redis does not call `signalModifiedKey`: they neither abort WATCH nor invalidate tracked keys. */
+/** Events for which Redis does not call `signalModifiedKey`: they do not abort WATCH. */
 export const NON_MODIFYING_EVENTS: ReadonlySet<number> = new Set(
   EVENT_NAME.flatMap((name, id) => (name === 'xsetid' || name.startsWith('xgroup-') ? [id] : [])),
 );
@@ -55,12 +55,14 @@ export const NON_MODIFYING_EVENTS: ReadonlySet<number> = new Set(
 /** A listener for all changes to keys. The `bytes` argument is valid only during the call. */
 export interface KeyObserver {
   keyChanged(database: number, bytes: Uint8Array, offset: number, length: number, event: number): void;
+  /** Called after a change that has no event. See `Database.wroteSilently`. */
+  keyChangedSilently?(database: number, bytes: Uint8Array, offset: number, length: number): void;
   /** Called after an expired key has been deleted. */
   keyExpired(database: number, bytes: Uint8Array, offset: number, length: number): void;
   /** Called when a read finds no key. */
   keyMissed?(database: number, bytes: Uint8Array, offset: number, length: number): void;
   /** Called before a database is emptied, or before it is swapped with database `other`. */
   replacing(database: number, other: number | null): void;
-  /** Called once per flush of one or all databases, even if they have no keys. */
+  /** Called once per flush or swap of databases, even if they have no keys. */
   flushed?(): void;
 }

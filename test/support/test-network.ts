@@ -146,9 +146,11 @@ export class PeerNode {
   private readonly client: TestConnection;
   private connections = 0;
 
-  constructor(network: TestNetwork, index: number, conf: readonly string[]) {
+  constructor(network: TestNetwork, index: number, conf: readonly string[], previous?: TestHost) {
     this.port = FIRST_PORT + index;
-    this.host = new PeerHost(network, 100 + index);
+    this.host = new PeerHost(network, 100 + index + (previous?.nowMs ?? 0));
+    this.host.nowMs = previous?.nowMs ?? 0;
+    for (const [path, bytes] of previous?.pages ?? []) this.host.pages.set(path, bytes);
     this.node = nodeOn(this.host, [`port ${this.port}`, 'cluster-enabled yes', 'save ""', ...conf]);
     if (this.node.config.clusterEnabled && this.node.join() !== null)
       throw new Error('The node cannot join the cluster');
@@ -235,6 +237,12 @@ export class TestNetwork {
     far.events = target.port === port ? target.acceptLink(far) : (target.node.membership?.accept(far) ?? events);
     link.up(far, events);
     this.links.add(link);
+  }
+
+  /** Kills a node and starts it again on its files. This breaks the links of all nodes. */
+  restart(index: number, ...conf: readonly string[]): PeerNode {
+    this.breakLinks();
+    return (this.nodes[index] = new PeerNode(this, index, conf, this.node(index).host));
   }
 
   /** Closes all open links. The nodes can reconnect. */

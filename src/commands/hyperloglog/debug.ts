@@ -56,7 +56,7 @@ function makeDense(e: number, request: Request, reply: ReplyWriter, db: Database
     reply.error(ERRORS.CORRUPT_HYPERLOGLOG);
     return WRONG;
   }
-  db.engine.dirty++; // propagate the command without invalidating WATCH
+  db.wroteSilently(request, 2, 1);
   db.engine.feed?.written(db, request.buf, request.view, request.off[2], request.len[2], EVENT.pfadd);
   return storeScratch(e, request, 2, db);
 }

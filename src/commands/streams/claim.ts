@@ -39,6 +39,11 @@ class Claim {
   deliveries = UNSET;
   isForced = false;
   justIds = false;
+  /**
+   * True if a deleted entry becomes pending. Only the commands that recreate a stream name a deleted entry that is not
+   * pending, because a client's XCLAIM is propagated through its effects.
+   */
+  restoresDeleted = false;
   /** The claiming consumer. It is NONE until the first entry is claimed. */
   private consumer = NONE;
 
@@ -57,7 +62,8 @@ class Claim {
     const { streams } = db.engine.values;
     const { cursor, groups } = streams;
     streams.seek(e, id, id, RIGHT, cursor);
-    if (!streams.next(cursor)) {
+    const isRestored = this.restoresDeleted && p === NONE;
+    if (!streams.next(cursor) && !isRestored) {
       if (p !== NONE) this.removePending(p, i);
       return 'gone';
     }
@@ -74,7 +80,7 @@ class Claim {
     if (this.justIds) writeId(this.reply, db, id);
     else writeEntry(this.reply, db, cursor);
     group.propagatePending(own, i);
-    db.engine.dirty++;
+    db.wroteSilently(group.request, group.key, 1);
     return 'taken';
   }
 
@@ -91,14 +97,14 @@ class Claim {
     if (engine.values.streams.groups.isReleased(p)) group.propagateAck(p);
     else group.propagatePending(p, i);
     engine.values.streams.groups.acknowledge(group.g, p);
-    engine.dirty++;
+    group.db.wroteSilently(group.request, group.key, 1);
   }
 }
 
 // ── XCLAIM ──────────────────────────────────────────────────────────────────
 
 /** XCLAIM key group consumer min-idle-ms id … [IDLE ms | TIME ms] [RETRYCOUNT n] [FORCE] [JUSTID] [LASTID id] */
-export const xclaim: Handler = (request, reply, db) => {
+export const xclaim: Handler = (request, reply, db, session) => {
   const group = findGroupOrReply(request, reply, db);
   if (group === null) return;
   const claim = new Claim(group, reply);
@@ -108,6 +114,7 @@ export const xclaim: Handler = (request, reply, db) => {
   const end = endOfIds(request, id);
   const last = ids[1].set(0, 0, 0, 0);
   if (!readClaimOptions(claim, request, end, last)) return;
+  claim.restoresDeleted = session.fromPrimary && claim.isForced && claim.justIds;
   db.willChange(group.e);
   db.touchModified(group.e);
   let advances = last.compare(groups.lastDelivered(group.g, id)) > 0;
@@ -123,7 +130,7 @@ export const xclaim: Handler = (request, reply, db) => {
   if (db.engine.dirty !== dirty) advances = false; // each propagated XCLAIM includes LASTID
   if (advances) {
     group.propagateProgress();
-    db.engine.dirty++;
+    db.wroteSilently(request, 1, 1);
   }
   claim.finish();
 };

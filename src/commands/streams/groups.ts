@@ -43,7 +43,7 @@ export const xgroupCreate: Handler = (request, reply, db) => {
   else if (!readId(request, 4, last, reply)) return;
   if (e === NONE) {
     e = createStream(request, 2, db);
-    // Creating the stream triggers a client tracking invalidation. Creating only a group does not.
+    // Creating the stream aborts WATCH. Creating only a group does not.
     db.wrote(request, 2, EVENT.none, 0);
   }
   if (groups.create(e, slices[0].argument(request, 3), last, entriesReadOf(db, e, options)) === NONE)

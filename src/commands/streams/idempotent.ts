@@ -85,7 +85,7 @@ export const xidmprecord: Handler = (request, reply, db, session) => {
     if (message.find(e, known)) return known.compare(id) === 0 ? reply.ok() : reply.error(ERRORS.RECORD_CONFLICT);
   }
   message.record(e, id);
-  db.engine.dirty++;
+  db.wroteSilently(request, 1, 1);
   reply.ok();
 };
 
@@ -114,7 +114,7 @@ export const xcfgset: Handler = (request, reply, db) => {
   if ([...values].some(([field, n]) => producers.get(e, field) !== n)) {
     producers.expireAll(e, Number.POSITIVE_INFINITY);
     for (const [field, n] of values) producers.set(e, field, n);
-    db.engine.dirty++;
+    db.wroteSilently(request, 1, 1);
   }
   reply.ok();
 };

@@ -30,7 +30,7 @@ interface NackOptions {
   end: number;
 }
 
-export const xnack: Handler = (request, reply, db) => {
+export const xnack: Handler = (request, reply, db, session) => {
   const e = db.findOf(request, 1, TYPE_STREAM, reply);
   if (e === WRONG) return;
   const group = new NamedGroup(db, request, 1, 2);
@@ -42,15 +42,18 @@ export const xnack: Handler = (request, reply, db) => {
   const { groups, ids } = streams;
   const id = ids[0];
   for (let i = options.first; i < options.end; i++) if (!readId(request, i, id, reply)) return;
+  // XNACK is propagated only if it had an effect. If its one entry has been deleted, it therefore recreates a stream.
+  const restoresDeleted = session.fromPrimary && options.end === options.first + 1;
   let count = 0;
   for (let i = options.first; i < options.end; i++) {
     readId(request, i, id, reply);
-    if (groups.findPending(group.g, id) === NONE && !(options.isForced && streams.has(group.e, id))) continue;
+    const mayCreate = options.isForced && (restoresDeleted || streams.has(group.e, id));
+    if (groups.findPending(group.g, id) === NONE && !mayCreate) continue;
     const p = groups.release(group.g, id);
     groups.setDeliveries(p, options.deliveries(groups.deliveries(p)));
     count++;
   }
-  db.engine.dirty += count;
+  if (count > 0) db.wroteSilently(request, 1, count);
   reply.integer(count);
 };
 

@@ -4,7 +4,7 @@
  * Commands that deliver entries depend on timing, so they are not propagated verbatim. Their effects are propagated as
  * idempotent commands:
  *
- *   an entry became pending or changed owner     XCLAIM s g c 0 1-1 TIME 17… RETRYCOUNT 1 FORCE JUSTID LASTID 1-1
+ *   an entry was delivered or changed owner      XCLAIM s g c 0 1-1 TIME 17… RETRYCOUNT 1 FORCE JUSTID LASTID 1-1
  *   the group advanced without pending entries   XGROUP SETID s g 1-1 ENTRIESREAD 1
  *   a consumer was created without entries       XGROUP CREATECONSUMER s g c
  *
@@ -124,9 +124,22 @@ export class NamedGroup {
     const { changes, slices, values } = db.engine;
     if (changes === null) return;
     const { groups, ids } = values.streams;
+    const added = values.streams.entriesAdded(this.e);
+    // A client has given a wrong counter, which XGROUP would lower to the number of added entries.
+    const isCapped = db.engine.profile.capsEntriesRead && groups.entriesRead(g) > added;
+    if (isCapped) this.propagateEntriesAdded(groups.entriesRead(g));
     const args = changes.instead(db.index, 7).text('XGROUP').text('SETID');
     args.argument(request, this.key).argument(request, this.name);
     args.slice(groups.lastDelivered(g, ids[5]).text(slices[3])).text('ENTRIESREAD').integer(groups.entriesRead(g));
+    if (isCapped) this.propagateEntriesAdded(added);
+  }
+
+  private propagateEntriesAdded(count: number): void {
+    const { db, request, e } = this;
+    const { changes, slices, values } = db.engine;
+    const { streams } = values;
+    const args = changes?.instead(db.index, 5).text('XSETID').argument(request, this.key);
+    args?.slice(streams.lastId(e, streams.ids[5]).text(slices[3])).text('ENTRIESADDED').integer(count);
   }
 
   /** Propagates the creation of the consumer named by argument i. */

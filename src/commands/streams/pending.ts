@@ -31,8 +31,10 @@ export const xack: Handler = (request, reply, db) => {
     groups.acknowledge(group.g, p);
     count++;
   }
-  if (count > 0) db.touchModified(group.e);
-  db.engine.dirty += count;
+  if (count > 0) {
+    db.touchModified(group.e);
+    db.wroteSilently(request, 1, count);
+  }
   reply.integer(count);
 };
 

@@ -180,11 +180,14 @@ function deliver(group: NamedGroup, options: ReadOptions, reply: ReplyWriter): v
     more = ++n < count && streams.next(cursor);
   }
   reply.arrayAt(mark, n);
-  engine.dirty++;
+  db.wroteSilently(group.request, group.key, 1);
   if (n > claimed && (noAck || engine.profile.propagatesEntriesRead)) group.propagateProgress();
 }
 
-/** Redelivers the consumer's pending entries after `ids[0]`. */
+/**
+ * Redelivers the consumer's pending entries after `ids[0]`. Redis does not propagate this, so its replicas lack these
+ * deliveries.
+ */
 function redeliver(group: NamedGroup, options: ReadOptions, reply: ReplyWriter): void {
   const { db, e } = group;
   const { engine } = db;
@@ -192,7 +195,7 @@ function redeliver(group: NamedGroup, options: ReadOptions, reply: ReplyWriter):
   const { cursor, groups, ids, pendingCursor: position } = streams;
   const id = ids[0];
   db.willChange(e);
-  const c = engine.profile.consumerActivity ? group.idleConsumer(options.group + 1) : readerOf(group, options);
+  const c = group.idleConsumer(options.group + 1);
   const mark = reply.mark();
   let n = 0;
   id.increment();
@@ -203,6 +206,7 @@ function redeliver(group: NamedGroup, options: ReadOptions, reply: ReplyWriter):
       writeEntry(reply, db, cursor);
       groups.setDeliveredAt(p, engine.now);
       groups.setDeliveries(p, groups.deliveries(p) + 1);
+      group.propagatePending(p, 0);
     } else {
       reply.arrayHeader(2);
       writeId(reply, db, id);
@@ -212,6 +216,7 @@ function redeliver(group: NamedGroup, options: ReadOptions, reply: ReplyWriter):
   }
   reply.arrayAt(mark, n);
   if (engine.profile.countsRereads) engine.dirty++;
+  if (n > 0) db.wroteSilently(group.request, group.key, 0);
 }
 
 // ── blocking ────────────────────────────────────────────────────────────────

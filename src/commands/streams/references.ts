@@ -133,15 +133,16 @@ function deleteEntries(request: Request, reply: ReplyWriter, db: Database, ackno
   const exists = (acknowledges ? g : e) !== NONE;
   for (let i = first; i < end && exists; i++) if (!readId(request, i, id, reply)) return;
   let deleted = 0;
+  let acknowledged = 0;
   const deleteOne = (): number => {
     if (acknowledges) {
       const p = streams.groups.findPending(g, id);
       if (p === NONE) return RESULT.NOT_FOUND;
       streams.groups.acknowledge(g, p);
-      engine.dirty++;
+      acknowledged++;
     }
     if (strategy === 'acked' && referenceTo(streams, e, id) !== null) return RESULT.STILL_REFERENCED;
-    if (strategy === 'delref') engine.dirty += removeReferences(streams, e, id);
+    if (strategy === 'delref') acknowledged += removeReferences(streams, e, id);
     const wasPresent = streams.remove(e, id);
     if (wasPresent) deleted++;
     return wasPresent || acknowledges ? RESULT.DELETED : RESULT.NOT_FOUND;
@@ -149,5 +150,6 @@ function deleteEntries(request: Request, reply: ReplyWriter, db: Database, ackno
   reply.arrayHeader(end - first);
   for (let i = first; i < end; i++)
     reply.integer(exists && readId(request, i, id, reply) ? deleteOne() : RESULT.NOT_FOUND);
+  if (acknowledged > 0) db.wroteSilently(request, 1, acknowledged);
   if (deleted > 0) db.wrote(request, 1, EVENT.xdel, deleted);
 }

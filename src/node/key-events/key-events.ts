@@ -93,7 +93,7 @@ export class KeyEvents implements KeyObserver {
     const fields = this.engine.subkeys?.splice(0);
     if (event === EVENT.overwritten || event === EVENT.type_changed)
       return this.notify(database, bytes, offset, length, event);
-    if (this.tracker !== null && event !== EVENT.new && !NON_MODIFYING_EVENTS.has(event)) {
+    if (this.tracker !== null && event !== EVENT.new) {
       if (event === EVENT.evicted) this.tracker.vanished(database, bytes, offset, length);
       else this.tracker.changed(database, bytes, offset, length);
     }
@@ -105,6 +105,10 @@ export class KeyEvents implements KeyObserver {
     else if (this.watchedKeys.isEmpty && this.tracker === null) this.updateObserver();
     if (fields === undefined || fields.length === 0) return;
     this.notifications.onSubkeyEvent(database, copyOf(bytes, offset, length).toString('latin1'), event, fields);
+  }
+
+  keyChangedSilently(database: number, bytes: Uint8Array, offset: number, length: number): void {
+    this.tracker?.changed(database, bytes, offset, length);
   }
 
   keyExpired(database: number, bytes: Uint8Array, offset: number, length: number): void {

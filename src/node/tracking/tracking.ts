@@ -208,7 +208,7 @@ export class Tracking implements TrackingApi {
     this.deferred = collapsed;
   }
 
-  /** Called after a flush. Invalidates all keys for every tracking client. */
+  /** Called for a flush or SWAPDB. Invalidates all keys for every tracking client. */
   flushed(): void {
     for (const client of [...this.clients].sort((a, b) => a.id - b.id)) this.invalidateFor(client, null);
     this.readKeys.clear();

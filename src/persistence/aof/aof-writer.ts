@@ -173,7 +173,7 @@ export class AofWriter implements KeyWriter {
     const { out } = this;
     const key = Slice.of(Buffer.from(db.keyBytes(e)));
     const expireAt = db.expireAt(e);
-    return new StreamCommands(out, this.sizes, db.engine.values.streams, key, () => writeExpire(out, key, expireAt));
+    return new StreamCommands(out, this.sizes, db.engine, key, () => writeExpire(out, key, expireAt));
   }
 
   append(bytes: Uint8Array): void {

@@ -105,7 +105,7 @@ const FORMATS: Record<ValueType, AofFormat> = {
     start: (writer, db, e) => writer.startModule(db, e),
     next: (writer) => writer.nextOfModule(),
   },
-  [TYPE_STREAM]: { add: null, start: (writer, db, e) => writer.writeStream(db.engine.values, e), next: () => false },
+  [TYPE_STREAM]: { add: null, start: (writer, db, e) => writer.writeStream(db, e), next: () => false },
 };
 
 const SET = '*3\r\n$3\r\nSET\r\n';
@@ -278,9 +278,10 @@ export class EntryCommands {
   }
 
   /** Writes a stream at once. Snapshots write huge streams incrementally with streams/open-stream.ts instead. */
-  writeStream({ streams }: TypeValues, e: number): void {
+  writeStream({ engine }: Database, e: number): void {
+    const { streams } = engine.values;
     const end = (): void => writeExpire(this.out, this.key, this.expireAt);
-    this.stream ??= new StreamWriter(streams, new StreamCommands(this.out, this.sizes, streams, this.key, end));
+    this.stream ??= new StreamWriter(streams, new StreamCommands(this.out, this.sizes, engine, this.key, end));
     this.stream.write(e);
   }
 

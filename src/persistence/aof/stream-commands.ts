@@ -9,11 +9,12 @@
  *     XNACK k group FAIL IDS 1 5-2 RETRYCOUNT 2 FORCE ▸ …  released entries
  *   XCFGSET k IDMP-DURATION 100 IDMP-MAXSIZE 100 ▸ XIDMPRECORD k producer iid 5-3 ▸ …
  *
- * As in Redis, pending entries that were deleted from the stream are lost when the commands are replayed.
+ * A pending entry that was deleted from the stream is written like any other. sextet restores it, and Redis skips it.
  *
  * HOT path. The variable names are explained in streams/stream-format.ts.
  */
 import { Slice } from '../../base/slice.js';
+import type { Engine } from '../../keyspace/engine.js';
 import type { StreamType } from '../../keyspace/types/stream.js';
 import { StreamId } from '../../keyspace/types/stream-id.js';
 import { MAX_HEADER_BYTES, type ReplyWriter } from '../../resp/writer.js';
@@ -24,7 +25,12 @@ import { formatDeliveries } from '../../keyspace/types/stream-pending.js';
 
 export class StreamCommands implements StreamFormat {
   readonly listsPendingPerConsumer = false;
+  private readonly streams: StreamType;
   private readonly id = new StreamId();
+  private readonly deletedId = new StreamId();
+  /** The state of the stream, from `metadata`. */
+  private readonly lastId = new StreamId();
+  private entriesAdded = 0;
   private readonly name = new Slice();
   private readonly value = new Slice();
   private readonly reader = new NodeReader();
@@ -38,10 +44,12 @@ export class StreamCommands implements StreamFormat {
   constructor(
     private readonly out: ReplyWriter,
     private readonly sizes: SizeCheck,
-    private readonly streams: StreamType,
+    private readonly engine: Engine,
     private readonly key: Slice,
     readonly end: () => void,
-  ) {}
+  ) {
+    this.streams = engine.values.streams;
+  }
 
   begin(): void {}
 
@@ -61,22 +69,31 @@ export class StreamCommands implements StreamFormat {
   }
 
   metadata(e: number): void {
-    const { id, out, streams } = this;
+    const { lastId, out, streams } = this;
+    this.entriesAdded = streams.entriesAdded(e);
     if (streams.length(e) === 0) {
       this.command(7, 'XADD');
       for (const arg of ['MAXLEN', '0', '0-1', 'x', 'y']) out.bulkText(arg);
     }
+    // XSETID can lower the last ID below the highest deleted one, but one command cannot state both.
+    const isLowered = streams.lastId(e, lastId).compare(streams.maxDeletedId(e, this.deletedId)) < 0;
     this.command(7, 'XSETID');
-    this.writeId(streams.lastId(e, id));
+    this.writeId(isLowered ? this.deletedId : lastId);
     out.bulkText('ENTRIESADDED');
-    out.bulkInteger(streams.entriesAdded(e));
+    out.bulkInteger(this.entriesAdded);
     out.bulkText('MAXDELETEDID');
-    this.writeId(streams.maxDeletedId(e, id));
+    this.writeId(this.deletedId);
+    if (!isLowered) return;
+    this.command(3, 'XSETID');
+    this.writeId(lastId);
   }
 
   group(g: number): void {
     const { id, out } = this;
     const { groups } = this.streams;
+    // A client has given a wrong counter, which XGROUP would lower to the number of added entries.
+    const isCapped = this.engine.profile.capsEntriesRead && groups.entriesRead(g) > this.entriesAdded;
+    if (isCapped) this.setEntriesAdded(groups.entriesRead(g));
     this.header(7);
     out.bulkText('XGROUP');
     out.bulkText('CREATE');
@@ -85,6 +102,14 @@ export class StreamCommands implements StreamFormat {
     this.writeId(groups.lastDelivered(g, id));
     out.bulkText('ENTRIESREAD');
     out.bulkInteger(groups.entriesRead(g));
+    if (isCapped) this.setEntriesAdded(this.entriesAdded);
+  }
+
+  private setEntriesAdded(count: number): void {
+    this.command(5, 'XSETID');
+    this.writeId(this.lastId);
+    this.out.bulkText('ENTRIESADDED');
+    this.out.bulkInteger(count);
   }
 
   pending(): void {}

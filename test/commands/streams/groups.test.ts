@@ -10,15 +10,23 @@ import { playOnNode } from '../../support/play-on-node.js';
 playOnNode('stream-groups');
 playDialogues('stream-groups');
 
-test('XGROUP CREATE sends a tracking invalidation only if it creates the stream', () => {
+test.each([
+  'XGROUP CREATE s h $',
+  'XGROUP CREATECONSUMER s g d',
+  'XSETID s 5',
+  'XREADGROUP GROUP g c STREAMS s >',
+  'XREADGROUP GROUP g c STREAMS s 0',
+  'XCLAIM s g d 0 1',
+  'XACK s g 1',
+])('%s invalidates a tracked stream, but does not abort WATCH', (line) => {
   const server = new TestNode();
   const [reader, writer] = [server.connect(), server.connect()];
-  reader.cmd('HELLO 3');
-  reader.cmd('CLIENT TRACKING ON BCAST');
-  writer.cmd('XGROUP CREATE s g $ MKSTREAM');
+  for (const each of ['XADD s 1 a 1', 'XADD s 2 a 1', 'XGROUP CREATE s g 0']) writer.cmd(each);
+  writer.cmd('XREADGROUP GROUP g c COUNT 1 STREAMS s >');
+  for (const each of ['HELLO 3', 'CLIENT TRACKING ON', 'XPENDING s g', 'WATCH s']) reader.cmd(each);
+  writer.cmd(line);
   expect(reader.take()).toBe('>2\r\n$10\r\ninvalidate\r\n*1\r\n$1\r\ns\r\n');
-  writer.cmd('XGROUP CREATE s h $ MKSTREAM');
-  expect(reader.take()).toBe('');
+  expect([reader.cmd('MULTI'), reader.cmd('EXEC')]).toEqual(['+OK\r\n', '*0\r\n']);
 });
 
 test('stream and group counters are capped at 2^53 − 1, which a delivery count shows as the largest integer', () => {

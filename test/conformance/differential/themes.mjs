@@ -348,7 +348,7 @@ const COPIES = linesOf(`
   (EXISTS | TTL | TYPE | PTTL) key
   EVAL say 2 key key
   EVAL_RO look 1 key
-  (FLUSHALL | FLUSHDB | SWAPDB 0 1 | RESET)
+  (FLUSHALL | FLUSHDB | RESET)
   (MULTI | EXEC | EXEC | DISCARD)
 `);
 const UNWATCHED = TRANSACTIONS.filter((line) => !line.includes('WATCH'));

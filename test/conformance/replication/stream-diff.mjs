@@ -59,6 +59,8 @@ const trees = [
 ].map(parseLine);
 /** These would disconnect the listener, or pause writes until it acknowledges them, which it never does. */
 const ENDS_STREAM = /^(CLIENT KILL ID |FAILOVER(?! ABORT)|REPLICAOF \S* \d+$)/i;
+/** Unlike Redis, sextet propagates a read of a consumer's pending entries (docs/DIFFERENCES.md). */
+const REREADS = /^XREADGROUP .*STREAMS (?!\S* >$|\S* \S* > >$)/is;
 const pools = { ...POOLS, ...EXPIRING_POOLS };
 
 function areAlike(a, b) {
@@ -105,7 +107,7 @@ let failed = 0;
 async function runCase(sides, seed) {
   const random = new Random(seed);
   const drawn = Array.from({ length: Number(options.length) }, () => makeRequest(random.pick(trees), random, pools));
-  const made = drawn.filter((args) => !ENDS_STREAM.test(args.join(' ')));
+  const made = drawn.filter((args) => !ENDS_STREAM.test(args.join(' ')) && !REREADS.test(args.join(' ')));
   const requests = [['FLUSHALL'], ...made].map((args, i) =>
     Buffer.concat([encode('PUBLISH', BEFORE, String(i)), encode(...args.map((arg) => arg.toString('latin1')))]),
   );

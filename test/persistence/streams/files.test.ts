@@ -45,22 +45,23 @@ test.each<[string, Buffer, () => KeyWriter]>([
   for (const [key, own] of keys) expect(file.includes(own), key).toBe(true);
 });
 
-/**
- * Redis also rejects the XSETID in its own AOF here, because the last ID is below the max deleted ID. It then continues
- * loading.
- */
-test('an AOF rewrite of streams with a last ID lowered by XSETID matches Redis and restores the entries', () => {
+/** Redis rejects the XSETID in its own AOF here, because the last ID is below the max deleted ID. */
+test("an AOF rewrite restores a last ID that XSETID has lowered, and Redis' own restores the entries", () => {
   const server = quietServer();
   for (const line of golden('set-back.txt').toString().split('\n'))
     if (line !== '' && !line.startsWith('#')) server.run(...line.split(' '));
-  const file = golden('set-back.aof');
   const keys = written(server, new AofWriter(null));
   expect(keys.size).toBe(3);
-  for (const [key, own] of keys) expect(file.includes(own), key).toBe(true);
-  const later = quietServer();
-  for (const command of readAof(file, [4096]).commands)
-    expect(later.run(...command).startsWith('-ERR'), String(command)).toBe(String(command[0]) === 'XSETID');
-  for (const key of keys.keys()) expect(later.run('XRANGE', key, '-', '+')).toBe(server.run('XRANGE', key, '-', '+'));
+  const [fromOwn, fromRedis] = [quietServer(), quietServer()];
+  for (const own of keys.values())
+    for (const command of readAof(own, [4096]).commands) expect(fromOwn.run(...command)).not.toMatch(/^-/);
+  for (const command of readAof(golden('set-back.aof'), [4096]).commands) fromRedis.run(...command);
+  const infoOf = (of: typeof server, key: string): string =>
+    of.run('XINFO', 'STREAM', key).replace(/radix.*(?=last-gen)/s, '');
+  for (const key of keys.keys()) {
+    expect(infoOf(fromOwn, key)).toBe(infoOf(server, key));
+    expect(fromRedis.run('XRANGE', key, '-', '+')).toBe(server.run('XRANGE', key, '-', '+'));
+  }
 });
 
 describe('streams from other Redis versions load', () => {
