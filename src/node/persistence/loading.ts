@@ -87,7 +87,7 @@ export class StartupLoader {
     this.run(found.load);
   }
 
-  /** As in Redis, a server without an AOF starts empty even if it has an RDB file. Its first save replaces that file. */
+  /** As in Redis, a server without an AOF starts empty even if it has an RDB file. Its first save replaces the file. */
   private keepRdb(): boolean {
     const { node } = this;
     const path = node.config.dbfilename;

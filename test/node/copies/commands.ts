@@ -53,18 +53,21 @@ const OTHERS = list(`
   DUMP k; RESTORE k n PAYLOAD REPLACE; RESTORE k 0 PAYLOAD; RESTORE-ASKING k W PAYLOAD ABSTTL REPLACE; KEYS *; DBSIZE
   TTL k; PTTL k; OBJECT ENCODING k; OBJECT FREQ k; OBJECT IDLETIME k; OBJECT REFCOUNT k; MEMORY USAGE k; HSCAN h 0
   HTTL h FIELDS 1 m; HPTTL h FIELDS 1 m; SRANDMEMBER t 2; SSCAN t 0; ZRANDMEMBER z 2; ZSCAN z 0; PFDEBUG GETREG {t}p
-  EVAL_RO return(1) 1 k; FUNCTION LOAD REPLACE LIBRARY; FUNCTION DELETE lib; FUNCTION FLUSH; FUNCTION DUMP; FUNCTION LIST
+  EVAL_RO return(1) 1 k; FUNCTION LOAD REPLACE LIBRARY; FUNCTION DELETE lib; FUNCTION FLUSH; FUNCTION DUMP
+  FUNCTION LIST
   FUNCTION RESTORE LIBRARIES REPLACE; FCALL append 1 s v; FCALL_RO append 1 s v; CLUSTER FLUSHSLOT 15891
   VADD q:v VALUES 2 n n m; VADD q:v VALUES 2 n 1 m SETATTR {"a":1}; VREM q:v m; VSETATTR q:v m {"b":2}; VRANDMEMBER q:v
   ARSET q:ar n v m; ARMSET q:ar 1 v 2 n; ARDEL q:ar 1; ARDELRANGE q:ar 2 n; ARINSERT q:ar v m; ARRING q:ar 4 m m
   ARSEEK q:ar n; JSON.SET q:json $ {"a":[1,2],"n":1,"s":"x","b":true,"o":{}}; JSON.SET q:json $.o.p n
-  JSON.MSET q:json $.n n; JSON.MERGE q:json $ {"o":{"r":1.5}}; JSON.ARRAPPEND q:json $.a n; JSON.ARRINSERT q:json $.a 0 n
+  JSON.MSET q:json $.n n; JSON.MERGE q:json $ {"o":{"r":1.5}}; JSON.ARRAPPEND q:json $.a n
+  JSON.ARRINSERT q:json $.a 0 n
   JSON.ARRPOP q:json $.a; JSON.ARRTRIM q:json $.a 0 1; JSON.CLEAR q:json $.o; JSON.DEL q:json $.o.p
   JSON.FORGET q:json $.a[0]; JSON.NUMINCRBY q:json $.n 0.1; JSON.NUMMULTBY q:json $.n 2; JSON.NUMPOWBY q:json $.n 1
   JSON.STRAPPEND q:json $.s "y"; JSON.TOGGLE q:json $.b; JSON.DEBUG MEMORY q:json
   BF.ADD q:bf m; BF.INSERT q:bf CAPACITY 2 ITEMS m n; BF.MADD q:bf m n; BF.RESERVE q:bf 0.1 2; CF.ADD q:cf m
   CF.ADDNX q:cf m; CF.COMPACT q:cf; CF.DEL q:cf m; CF.INSERT q:cf CAPACITY 4 ITEMS m n n n; CF.INSERTNX q:cf ITEMS m n
-  CF.RESERVE q:cf 4; CMS.INCRBY q:cms m n; CMS.INITBYDIM q:cms 8 2; CMS.INITBYPROB q:cms 0.3 0.3; CMS.MERGE q:cms 1 q:cms
+  CF.RESERVE q:cf 4; CMS.INCRBY q:cms m n; CMS.INITBYDIM q:cms 8 2; CMS.INITBYPROB q:cms 0.3 0.3
+  CMS.MERGE q:cms 1 q:cms
   TOPK.RESERVE q:topk 2 3 2 0.9; TOPK.ADD q:topk m n n; TOPK.INCRBY q:topk m 9; TDIGEST.CREATE q:td COMPRESSION 10
   TDIGEST.ADD q:td n n n n n n n n; TDIGEST.MERGE q:td 1 q:td; TDIGEST.RESET q:td; TDIGEST.INFO q:td
   TS.CREATE q:ts LABELS a b; TS.ADD q:ts * n; TS.ADD q:ts W n ON_DUPLICATE SUM; TS.MADD q:ts * n q:ts W n

@@ -2,7 +2,7 @@
  * Every copy agrees with its primary. Seeded commands from the whole table run on a primary. After each round, a client
  * must read the same from the primary as from
  *
- *   its replica · a replica that has restarted from its RDB file · the AOF · both forms of a rewritten AOF · the RDB file
+ *   its replica · a replica restarted from its RDB file · the AOF · both forms of a rewritten AOF · the RDB file
  *
  * The caches of tracking clients are checked along the way. SEXTET_SEED selects other seeds.
  */

@@ -4,8 +4,8 @@
  *   temp-appendonly.aof.manifest ──▶ fsync ──▶ rename to appendonly.aof.manifest ──▶ fsync of the directory
  *
  * A crash at any point leaves either the old or the new manifest. A file is created before the manifest lists it, and
- * is deleted only after the manifest no longer needs it. A file that the manifest does not list was not loaded, so it is
- * set aside when its name is needed. The manifest may have been lost, or replaced by an older one.
+ * is deleted only after the manifest no longer needs it. A file that the manifest does not list was not loaded, so it
+ * is set aside when its name is needed. The manifest may have been lost, or replaced by an older one.
  */
 import { discardFile, type AppendFile, messageOf, writeDurably } from '../../../base/host.js';
 import {
