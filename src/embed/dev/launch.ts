@@ -1,3 +1,4 @@
+/** Starts the process of a development server, and explains why a start has failed. */
 import { appendFileSync, statSync, truncateSync } from 'node:fs';
 import Module from 'node:module';
 import { join } from 'node:path';

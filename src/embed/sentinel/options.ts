@@ -1,3 +1,4 @@
+/** The options of `startSentinel`, and the sentinel.conf lines that they stand for. */
 import { describeNoSentinel, serviceOf } from '../like.js';
 import { checkPortCount, checkStartOptions, COMMON_RULES, PORTS } from '../options.js';
 import { HOST } from '../ports.js';

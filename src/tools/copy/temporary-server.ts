@@ -1,3 +1,4 @@
+/** Runs a sextet server in a temporary directory, on a loopback port with a random password. */
 import { randomBytes } from 'node:crypto';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';

@@ -1,3 +1,10 @@
+/**
+ * Starts a local cluster of server processes from its data directory.
+ *
+ *    directory ─▶ ports ─▶ recovery/ ─▶ processes ─▶ connections ─▶ formCluster() ─▶ RunningCluster
+ *
+ * Other processes find a running cluster through `running/discovery.ts`.
+ */
 import { LOG_TAIL_LINES, type ServerCommand } from '../../deploy/spawn.js';
 import { isPortFree } from '../../server/net/port-probe.js';
 import type { Login } from '../net/connection.js';
