@@ -1,12 +1,4 @@
-/**
- * Starts, monitors and stops node processes. The process that starts them, usually `sextet up`, is called the launcher.
- *
- * Each node writes directly to its log file, so it can outlive the launcher. Each node also has its own process group,
- * so Ctrl-C reaches only the launcher, which then shuts the nodes down cleanly.
- *
- * A node that is not detached exits with the launcher. Its stdin is a pipe from the launcher, and the OS closes that
- * pipe even if the launcher is killed.
- */
+/** Starts a node in its directory, waits until it is ready, and stops it. */
 import { existsSync, realpathSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { fieldOf } from '../../client/info.js';
