@@ -1,7 +1,7 @@
 /** Moves slots with Valkey's or Redis' atomic slot migration, where both nodes can do that. */
 import type { NodeLine } from '../../client/cluster-nodes.js';
 import { isDurable } from '../../client/durability.js';
-import { fieldOf } from '../../client/info.js';
+import { fieldOf, parseInfo } from '../../client/info.js';
 import { ReplyError } from '../../resp/reply-reader.js';
 import { rangeArguments, rangesText } from '../../slots/atomic/dialect.js';
 import { sleep } from '../net/client-host.js';
@@ -9,19 +9,23 @@ import { withoutArguments } from '../net/errors.js';
 import { arrayOf } from '../net/reply-decoder.js';
 import { formatRanges, rangesOf } from '../plan.js';
 import { needsReplicasToWrite } from './acceptance.js';
-import { ask, infoOf, missingAfter, ownLineOf, recordsIn, send, waitUntil } from './operations.js';
-import { refusalsOf } from './permissions.js';
+import { Refusal } from './errors.js';
+import { ask, missingAfter, ownLineOf, recordsIn, send, waitUntil } from './operations.js';
+import { type Need, refusalsOf, requireCommands } from './permissions.js';
 import type { Transfer } from './rebalance-plan.js';
 import type { ReachableNode } from './survey.js';
 
+export type Protocol = 'valkey' | 'redis';
+
 interface AtomicMove extends Transfer<ReachableNode> {
+  readonly protocol: Protocol;
   /** Polled while the job runs. True cancels it. */
-  mustCancel?(): Promise<boolean>;
+  mustCancel(): Promise<boolean>;
 }
-type Check = () => Promise<void> | undefined;
 
 export type AtomicResult = { kind: 'moved' } | { kind: 'unavailable' | 'failed'; reason: string };
 
+const ONLY_ATOMIC = "'durability quorum' allows only atomic migration";
 const NO_PROTOCOL = "both nodes need 'compat valkey-9', or both 'compat redis-8'";
 /** Redis retries a failed import until it is cancelled. Right after a node has joined, its secret may not match yet. */
 const MAX_RETRIES = 3;
@@ -34,11 +38,28 @@ const HANDOFF_MS = 10_000;
 const STOPPING_MS = 2000;
 const ENDED = ['success', 'failed', 'cancelled', 'completed', 'canceled'];
 
-/** `unavailable` means that the caller should move the slots key by key. `check` runs before the job starts. */
-export async function moveAtomically(move: AtomicMove, check: Check): Promise<AtomicResult> {
-  const result = await attempt(move, check);
-  if (result.kind !== 'unavailable' || !isDurable(await infoOf(move.from, 'replication'))) return result;
-  return { kind: 'failed', reason: `'durability quorum' allows only atomic migration: ${result.reason}` };
+/** Decides how the slots move. Null means key by key. Throws if they cannot move at all. */
+export async function chooseProtocol({ from, to }: Transfer<ReachableNode>): Promise<Protocol | null> {
+  const [protocol, other] = await Promise.all([protocolOf(from), protocolOf(to)]);
+  // While a real Redis 8 has too few replicas, it drops the keys that it imports, and still completes the job.
+  const mayDropKeys = protocol === 'redis' && needsReplicasToWrite(to) && fieldOf(to.info, 'sextet_version') === '';
+  const isRequired = isDurable(parseInfo(from.info));
+  if (protocol === null || protocol !== other || mayDropKeys) {
+    if (!isRequired) return null;
+    throw new Refusal(
+      `Cannot move slots from ${from.member.name} to ${to.member.name}: ${ONLY_ATOMIC}: ${NO_PROTOCOL}`,
+    );
+  }
+  const need: Need = protocol === 'redis' ? [to, ['CLUSTER MIGRATION']] : [from, ['CLUSTER MIGRATESLOTS']];
+  if (isRequired) await requireCommands([need]);
+  return isRequired || (await refusalsOf(need)).length === 0 ? protocol : null;
+}
+
+/** `unavailable` means that the caller should move the slots key by key. */
+export async function moveAtomically(move: AtomicMove): Promise<AtomicResult> {
+  const result = await attempt(move);
+  if (result.kind !== 'unavailable' || !isDurable(parseInfo(move.from.info))) return result;
+  return { kind: 'failed', reason: `${ONLY_ATOMIC}: ${result.reason}` };
 }
 
 /**
@@ -63,14 +84,11 @@ function unavailable(reason: string): AtomicResult {
   return { kind: 'unavailable', reason };
 }
 
-async function attempt(move: AtomicMove, check: Check): Promise<AtomicResult> {
-  const { from, to, slots } = move;
-  const protocol = await sharedProtocolOf(move);
-  if (protocol === null) return unavailable(NO_PROTOCOL);
+async function attempt(move: AtomicMove): Promise<AtomicResult> {
+  const { from, to, slots, protocol } = move;
   // A node refuses to start while any slot is open.
   const lines = await Promise.all([ownLineOf(from), ownLineOf(to)]);
   if (lines.some(({ moves }) => moves.length > 0)) return unavailable('a slot is open');
-  await check();
   const ranges = rangesOf(slots);
   const reply = await (protocol === 'redis'
     ? ask(to, 'CLUSTER', 'MIGRATION', 'IMPORT', ...rangeArguments(ranges))
@@ -85,28 +103,7 @@ async function attempt(move: AtomicMove, check: Check): Promise<AtomicResult> {
   return awaitEnd(move, () => importState(to, id), cancel);
 }
 
-export async function canMoveAtomically(pair: Pick<AtomicMove, 'from' | 'to'>): Promise<boolean> {
-  return (await sharedProtocolOf(pair)) !== null;
-}
-
-/** Like `canMoveAtomically`, but also false if the user may not start the migration. */
-export async function mayMoveAtomically({ from, to }: Pick<AtomicMove, 'from' | 'to'>): Promise<boolean> {
-  const protocol = await sharedProtocolOf({ from, to });
-  if (protocol === null) return false;
-  const refusals = await refusalsOf(
-    protocol === 'redis' ? [to, ['CLUSTER MIGRATION']] : [from, ['CLUSTER MIGRATESLOTS']],
-  );
-  return refusals.length === 0;
-}
-
-async function sharedProtocolOf({ from, to }: Pick<AtomicMove, 'from' | 'to'>): ReturnType<typeof protocolOf> {
-  const [protocol, other] = await Promise.all([protocolOf(from), protocolOf(to)]);
-  // While a real Redis 8 has too few replicas, it drops the keys that it imports, and still completes the job.
-  const mayDropKeys = protocol === 'redis' && needsReplicasToWrite(to) && fieldOf(to.info, 'sextet_version') === '';
-  return protocol === other && !mayDropKeys ? protocol : null;
-}
-
-async function protocolOf(node: ReachableNode): Promise<'valkey' | 'redis' | null> {
+async function protocolOf(node: ReachableNode): Promise<Protocol | null> {
   const [valkey, redis] = arrayOf(await ask(node, 'COMMAND', 'INFO', 'cluster|migrateslots', 'cluster|migration'));
   if (Array.isArray(valkey)) return 'valkey';
   return Array.isArray(redis) ? 'redis' : null;
@@ -164,7 +161,7 @@ async function awaitEnd(
       return ended.kind === 'moved' ? failure('the job has ended, but the target has not taken the slots') : ended;
     }
     const isStopped = to.signal?.aborted && (stoppingMs += POLL_INTERVAL_MS) >= STOPPING_MS;
-    if (isStopped || (await mustCancel?.())) await cancel();
+    if (isStopped || (await mustCancel())) await cancel();
   }
 }
 

@@ -10,18 +10,44 @@
  *   a replicated key survives a crash     unconfirmed.ts, handoff.ts
  */
 import type { Endpoint } from '../net/access.js';
+import { UserError } from '../user-error.js';
+import { amend, ChangeError } from './errors.js';
 import { type FailoverMode, type Promotion, promoteAndReopen } from './failover.js';
 import { joinRound, type Role } from './join.js';
-import { exclusively, type Operator, type Round, repeat } from './operator.js';
+import { AGAIN, exclusively, type Operator, type Round, repeat } from './operator.js';
 import { type Removal, removalRound } from './removal.js';
 import { moveRound, rebalanceRound, type Weight } from './slot-rounds.js';
 import type { SurveyedNode } from './survey.js';
+import { Disconnected, KeysInFile } from './unconfirmed.js';
 
 export type { Operator };
 export { findLeaving } from './removal.js';
 
-function perform<T>(operator: Operator, name: string, roundOf: (operator: Operator) => Round<T>): Promise<T> {
-  return exclusively(operator, name, (holder) => repeat(holder, roundOf(holder)));
+/** Halving ends here, because the other replies of a node can be as large. */
+const MIN_BATCH_BYTES = 16 << 10;
+
+/** Carries two things from round to round: a smaller batch after a disconnection, and the files with saved keys. */
+async function perform<T>(operator: Operator, name: string, roundOf: (operator: Operator) => Round<T>): Promise<T> {
+  const files: string[] = [];
+  let batchBytes = Number.POSITIVE_INFINITY;
+  const onFailure = (error: unknown): typeof AGAIN => {
+    if (error instanceof KeysInFile) {
+      files.push(error.summary);
+      operator.progress.note(error.summary);
+    }
+    if (error instanceof Disconnected && (batchBytes = error.batchBytes / 2) >= MIN_BATCH_BYTES) return AGAIN;
+    throw error;
+  };
+  const result = await exclusively(operator, name, (holder) => {
+    const round = roundOf(holder);
+    return repeat(holder, (survey) => round({ ...survey, batchBytes }).catch(onFailure));
+  }).catch((error) => {
+    for (const file of files)
+      if (error instanceof UserError && !error.message.includes(file)) amend(error, 'problem', file);
+    throw error;
+  });
+  if (files.length === 0) return result;
+  throw new ChangeError('failed', `The ${name} is complete, but keys may be missing:\n${files.join('\n')}`);
 }
 
 /** Spreads the slots over the primaries. Returns the number of slots that have moved, or that a dry run would move. */

@@ -22,13 +22,13 @@ export async function compareCopies(
   };
   const [a, b] = await Promise.all(nodes.map(dump));
   if (!Buffer.isBuffer(a) || !Buffer.isBuffer(b)) return 'single';
-  return a.equals(b) || haveSameContent(a, b) ? 'equal' : 'different';
+  return haveSameContent(a, b) ? 'equal' : 'different';
 }
 
 /** A payload also depends on the encoding, the hash seed and the RDB version. */
-function haveSameContent(a: Buffer, b: Buffer): boolean {
+export function haveSameContent(a: Buffer, b: Buffer): boolean {
   try {
-    return new ValueComparer([]).areEqual(valueOfPayload(a), valueOfPayload(b), 0);
+    return a.equals(b) || new ValueComparer([]).areEqual(valueOfPayload(a), valueOfPayload(b), 0);
   } catch (error) {
     if (error instanceof CorruptData) return false;
     throw error;

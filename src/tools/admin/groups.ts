@@ -47,6 +47,25 @@ export function nextGroup(slots: readonly number[], counts: KeyCounts, limits: G
   return end < 0 ? slots : slots.slice(0, Math.max(end, 1));
 }
 
+/** Splits items into runs that are within both limits. An item that exceeds `maxSize` by itself is alone. */
+export function chunksOf<T>(
+  items: readonly T[],
+  sizeOf: (item: T) => number,
+  maxSize: number,
+  maxCount = maxSize,
+): T[][] {
+  const chunks: T[][] = [];
+  let size = Number.POSITIVE_INFINITY;
+  for (const item of items) {
+    if ((size += sizeOf(item)) > maxSize || chunks.at(-1)?.length === maxCount) {
+      chunks.push([]);
+      size = sizeOf(item);
+    }
+    chunks.at(-1)?.push(item);
+  }
+  return chunks;
+}
+
 /**
  * Returns the slot that a primary without slots takes first, and alone. Until it has one, some clients cannot follow
  * ASK to it, and its replicas would not replace it.

@@ -9,9 +9,9 @@ import type { NodeLine, SlotMove } from '../../client/cluster-nodes.js';
 import { formatRanges, rangesOf, slotsIn } from '../plan.js';
 import type { View } from '../topology.js';
 import { ChangeError } from './errors.js';
-import { ownLineOf, setSlots, viewOf } from './operations.js';
+import { ownLineOf, replicasOf, setSlots, viewOf, waitUntil } from './operations.js';
 import type { Transfer } from './rebalance-plan.js';
-import type { ReachableNode } from './survey.js';
+import type { ReachableNode, Survey } from './survey.js';
 
 /** Returns the marks that another program has set on a side of a transfer since the survey. `line` is that side's. */
 export function foreignMarks({ from, to, slots }: Transfer<ReachableNode>, line: NodeLine): SlotMove[] {
@@ -55,6 +55,29 @@ export async function markSource(transfer: Transfer<ReachableNode>): Promise<voi
   const [before] = await Promise.all([ownLineOf(from), setSlots(from, slots, 'MIGRATING', to.id)]);
   for (const { slot, peerId } of foreignMarks(transfer, before)) await setSlots(from, [slot], 'MIGRATING', peerId);
   requireNoForeignMarks(transfer, before);
+}
+
+/**
+ * Closes the slots that are open only on replicas, and returns true if there were any. Valkey replicates SETSLOT, but
+ * not the other commands that close a slot. A replica that is promoted with such a mark may not serve the slot.
+ */
+export async function closeOnReplicas(survey: Survey, primaries: readonly ReachableNode[]): Promise<boolean> {
+  const close = async (primary: ReachableNode): Promise<boolean> => {
+    const findStale = async (): Promise<number[]> => {
+      const replicas = await Promise.all(replicasOf(survey, primary).map(ownLineOf));
+      const stale = new Set(replicas.flatMap(({ moves }) => moves.map(({ slot }) => slot)));
+      const own = stale.size > 0 ? await ownLineOf(primary) : null;
+      for (const { slot } of own?.moves ?? []) stale.delete(slot);
+      return own?.role === 'primary' ? [...stale] : [];
+    };
+    const stale = await findStale();
+    if (stale.length === 0) return false;
+    await setSlots(primary, stale, 'STABLE');
+    const goal = `the replicas of ${primary.member.name} to close slots`;
+    await waitUntil(primary, goal, async () => (await findStale()).map(String));
+    return true;
+  };
+  return (await Promise.all(primaries.map(close))).includes(true);
 }
 
 /**

@@ -4,9 +4,10 @@ import { ReplyError } from '../../resp/reply-reader.js';
 import { layoutDisputesOf } from '../topology.js';
 import { counted } from '../user-error.js';
 import { requireReadableKeys, requireWritable } from './acceptance.js';
-import { awaitRunningMoves, mayMoveAtomically } from './atomic-move.js';
+import { awaitRunningMoves, chooseProtocol, type Protocol } from './atomic-move.js';
 import { awaitIndexes, checkDefinitions, isSameVersion } from './definitions.js';
 import { Refusal } from './errors.js';
+import { closeOnReplicas } from './marks.js';
 import {
   ALL_SLOTS,
   canComplete,
@@ -63,7 +64,7 @@ export async function finishOpenSlots(
   // The search takes longer than the marks, and clients that miss a key meanwhile may create a second copy.
   await reopen(select(await findOpenSlots(survey, [])));
   const open = select(await findOpenSlots(survey, searched));
-  if (open.length === 0) return false;
+  if (open.length === 0) return closeOnReplicas(survey, primariesOf(survey));
   operator.onPlan?.(migrationsIn(open), true);
   for (const node of new Set(open.flatMap(({ target, holders }) => holders.filter((one) => one !== target))))
     operator.progress.note(`${node.member.name} has keys of slots that it does not own. They move to their owners.`);
@@ -72,17 +73,17 @@ export async function finishOpenSlots(
 }
 
 function controlOf({ signal, allowsEviction = false }: Operator): ReshardControl {
-  return { signal, requireRoom: (transfers) => requireRoom(transfers, allowsEviction) };
+  return { signal, requireRoom: (to, load) => requireRoom(to, load, allowsEviction) };
 }
 
-/** Throws if the transfers cannot succeed, and changes nothing. Returns the step that prepares their targets. */
+/** Throws if the transfers cannot succeed, and changes nothing. Returns how each moves, and a step for the targets. */
 export async function checkMove(
   operator: Operator,
   survey: Survey,
   transfers: readonly Transfer<ReachableNode>[],
-): Promise<() => Promise<void>> {
-  const isAtomic = await Promise.all(transfers.map(mayMoveAtomically));
-  const keyByKey = transfers.filter((_, i) => !isAtomic[i]);
+): Promise<{ protocols: (Protocol | null)[]; preparations: (() => Promise<void>)[] }> {
+  const protocols = await Promise.all(transfers.map(chooseProtocol));
+  const keyByKey = transfers.filter((_, i) => protocols[i] === null);
   await checkKeyByKey(survey, keyByKey);
   for (const transfer of transfers) await requireDatabases(transfer);
   const preparations: (() => Promise<void>)[] = [];
@@ -90,11 +91,9 @@ export async function checkMove(
     await requireWritable(to);
     const sources = transfers.filter((one) => one.to === to).map(({ from }) => from);
     preparations.push(await checkDefinitions(operator, sources, to, { isNew: to.line.slots.length === 0 }));
+    await requireRoom(to, transfers, operator.allowsEviction ?? false);
   }
-  await controlOf(operator).requireRoom?.(transfers);
-  return async () => {
-    for (const prepare of preparations) await prepare();
-  };
+  return { protocols, preparations };
 }
 
 /** The nodes of a Valkey cluster can differ in `cluster-databases`. */
@@ -137,11 +136,12 @@ export async function move(
   transfers: readonly Transfer<ReachableNode>[],
 ): Promise<void> {
   await waitForAgreement(survey.nodes.filter(isReachable), { mustBeUp: true });
-  const prepare = await checkMove(operator, survey, transfers);
+  const { protocols, preparations } = await checkMove(operator, survey, transfers);
   operator.onPlan?.(transfers, false);
-  await prepare();
+  for (const prepare of preparations) await prepare();
   const control: ReshardControl = {
     ...controlOf(operator),
+    protocols,
     checkFallback: (transfer) => checkKeyByKey(survey, [transfer]),
     onProgress: (done, total) => operator.onProgress?.(done, total),
   };

@@ -80,6 +80,17 @@ export async function askBatch(node: CommandTarget, commands: readonly (readonly
   return (await node.connection.exchange(batch.endUnit(0).bytesOf([0]), commands.length)) as Reply[];
 }
 
+/** Sends one command for each key. `isImporting` means that the node does not own their slots, and needs ASKING. */
+export async function askForKeys<Key>(
+  node: CommandTarget,
+  keys: readonly Key[],
+  commandOf: (key: Key) => readonly Argument[],
+  isImporting: boolean,
+): Promise<Reply[]> {
+  const commands = keys.flatMap((key) => (isImporting ? [['ASKING'], commandOf(key)] : [commandOf(key)]));
+  return (await askBatch(node, commands)).filter((_, i) => !isImporting || i % 2 === 1);
+}
+
 /**
  * On a real Valkey, SETSLOT blocks until the replicas have it. Valkey 9.1 never runs the part of a pipeline that it
  * reads meanwhile.

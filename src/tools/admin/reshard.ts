@@ -2,16 +2,16 @@
 import { fieldOf } from '../../client/info.js';
 import { formatRanges, rangesOf, SLOT_COUNT, slotsIn } from '../plan.js';
 import type { View } from '../topology.js';
-import { counted, firstFew, UserError } from '../user-error.js';
-import { canMoveAtomically, moveAtomically } from './atomic-move.js';
+import { firstFew, UserError } from '../user-error.js';
+import { chooseProtocol, moveAtomically, type Protocol } from './atomic-move.js';
 import { amend, ChangeError, NodeDown, Refusal } from './errors.js';
-import { type Cleanup, closeUnsplitSlots, returnKeys } from './failed-move.js';
+import { type Cleanup, closeUnsplitSlots } from './failed-move.js';
 import { adaptLimits, FIRST_LIMITS, firstSlotOf, type GroupTimes, nextGroup } from './groups.js';
 import { type Claim, handOff, prepareClaim, prepareEpochs } from './handoff.js';
-import { markSource, markTarget } from './marks.js';
-import { isReplica, ownLineOf, primariesOf, setSlots, waitForAgreement } from './operations.js';
+import { closeOnReplicas, markSource, markTarget } from './marks.js';
+import { ownLineOf, primariesOf, waitForAgreement } from './operations.js';
 import type { Transfer } from './rebalance-plan.js';
-import { cureFor, hasMemoryLimit, NoRoom } from './room.js';
+import { hasMemoryLimit, type Load, NoRoom } from './room.js';
 import { countKeys, type KeyCounts } from './slot-counts.js';
 import { DEFAULT_MIGRATE, type KeyMove, keyMoveOf, type MigrateOptions, moveKeys, TargetFull } from './slot-keys.js';
 import { isReachable, type ReachableNode, type Survey } from './survey.js';
@@ -32,8 +32,10 @@ export interface ReshardControl {
   readonly migrate?: MigrateOptions | null;
   /** True if the slots are open already, so that smaller groups would spare clients nothing. */
   readonly isResumed?: boolean;
-  /** Throws `NoRoom` if the keys do not fit. With this check, the slots of a target that runs full are taken back. */
-  requireRoom?(transfers: readonly Transfer<ReachableNode>[]): Promise<void>;
+  /** The result of `chooseProtocol` for each transfer, if the caller has checked them. */
+  readonly protocols?: readonly (Protocol | null)[];
+  /** Throws `NoRoom` if the load does not fit, or the target has evicted a key. */
+  requireRoom?(to: ReachableNode, load: Load): Promise<void>;
   /** Throws if the slots cannot move key by key. Called when a node has declined an atomic migration. */
   checkFallback?(transfer: Transfer<ReachableNode>): Promise<void>;
   onProgress?(movedSlots: number, totalSlots: number): void;
@@ -67,8 +69,6 @@ export function runTransfers(
 
 class Reshard {
   private readonly total: number;
-  /** The groups that have moved. */
-  private readonly done: Transfer<ReachableNode>[] = [];
   private moved = 0;
   private limits = FIRST_LIMITS;
   /** The group whose slots may be open. */
@@ -84,19 +84,22 @@ class Reshard {
 
   async run(): Promise<void> {
     const { survey, transfers, control } = this;
+    const protocols = control.protocols ?? (control.migrate ? [] : await Promise.all(transfers.map(chooseProtocol)));
     // This checks the addresses of all transfers before the first slot moves.
     const moves: (KeyMove | null)[] = [];
-    for (const transfer of transfers)
-      moves.push(!control.migrate && (await canMoveAtomically(transfer)) ? null : await this.keyMoveOf(transfer));
+    for (const [i, transfer] of transfers.entries()) moves.push(protocols[i] ? null : await this.keyMoveOf(transfer));
     for (const [i, transfer] of transfers.entries()) {
+      const protocol = protocols[i];
       try {
-        const left = control.migrate ? transfer.slots : await this.moveAtomically(transfer);
-        if (left.length > 0 && moves[i] === null) await this.checkFallback({ ...transfer, slots: left });
-        if (left.length > 0)
-          await this.moveInGroups({ ...(moves[i] ?? (await this.keyMoveOf(transfer))), slots: left });
+        const slots = protocol ? await this.moveAtomically(transfer, protocol) : transfer.slots;
+        // Some causes, such as a source without `masterauth`, show only in the attempt, perhaps after other transfers.
+        if (slots.length > 0 && protocol) await control.checkFallback?.({ ...transfer, slots });
+        if (slots.length > 0) await this.moveInGroups({ ...(moves[i] ?? (await this.keyMoveOf(transfer))), slots });
+        await control.requireRoom?.(transfer.to, 0);
       } catch (error) {
         throw error instanceof UserError ? await this.cleanUp(transfer, error) : error;
       }
+      await closeOnReplicas(survey, [transfer.to, transfer.from]);
       // The next target must know this target's new epoch. Otherwise it could claim its slots with a lower one.
       await waitForAgreement(survey.nodes.filter(isReachable));
     }
@@ -107,22 +110,23 @@ class Reshard {
   }
 
   /** Returns the slots that must move key by key instead. */
-  private async moveAtomically({ from, to, slots }: Transfer<ReachableNode>): Promise<readonly number[]> {
+  private async moveAtomically(transfer: Transfer<ReachableNode>, protocol: Protocol): Promise<readonly number[]> {
+    const { from, to, slots } = transfer;
     // A sextet target takes the slots only when its replicas have the keys. A real one does not wait for them.
-    const isWatched = fieldOf(to.info, 'sextet_version') === '' && (await canMoveAtomically({ from, to }));
-    const unconfirmed = isWatched ? await UnconfirmedKeys.of(this.survey, { from, to, slots }) : null;
+    const unconfirmed = fieldOf(to.info, 'sextet_version') ? null : await UnconfirmedKeys.of(this.survey, transfer);
+    await unconfirmed?.confirm();
     for (let first = 0; first < slots.length; first += ATOMIC_SLOTS_AT_ONCE) {
       const group = { from, to, slots: slots.slice(first, first + ATOMIC_SLOTS_AT_ONCE) };
-      if (first === 0) await unconfirmed?.confirm();
+      await this.control.requireRoom?.(to, [group]);
       let lack: NoRoom | undefined;
       // A target accepts an import beyond its maxmemory, and evicts keys for it.
       const mustCancel = async (): Promise<boolean> =>
-        (lack ??= await this.lackOfRoom({ from, to, slots: [] })) !== undefined;
-      const result = await moveAtomically({ ...group, mustCancel }, () => this.control.requireRoom?.([group]));
+        hasMemoryLimit(to) && (lack ??= await this.lackOfRoom(to, 1)) !== undefined;
+      const result = await moveAtomically({ ...group, protocol, mustCancel });
       if (result.kind === 'unavailable') return slots.slice(first);
       if (result.kind === 'failed') {
         // Valkey ends the job by itself, and reports only a lost connection.
-        lack ??= await this.lackOfRoom(group);
+        lack ??= await this.lackOfRoom(to, [group]);
         if (lack) throw lack;
         const problem = `Cannot move slots from ${from.member.name} to ${to.member.name}: ${result.reason}`;
         throw new ChangeError(result.reason.includes('did not acknowledge') ? 'unacknowledged' : 'failed', problem);
@@ -133,18 +137,9 @@ class Reshard {
     return [];
   }
 
-  /** Some causes, such as a source without `masterauth`, show only in the attempt, perhaps after other transfers. */
-  private async checkFallback(transfer: Transfer<ReachableNode>): Promise<void> {
-    await this.control.checkFallback?.(transfer).catch((error: unknown) => {
-      if (!(error instanceof UserError) || this.moved === 0) throw error;
-      throw amend(error, 'problem', `${this.moved} of ${this.total} slots have moved. No slot is open.`);
-    });
-  }
-
   /** Any other failure of the check is left to the next command for that node. */
-  private async lackOfRoom(transfer: Transfer<ReachableNode>): Promise<NoRoom | undefined> {
-    if (!hasMemoryLimit(transfer.to)) return undefined;
-    const error = await this.control.requireRoom?.([transfer]).catch((failure: unknown) => failure);
+  private async lackOfRoom(to: ReachableNode, load: Load): Promise<NoRoom | undefined> {
+    const error = await this.control.requireRoom?.(to, load).catch((failure: unknown) => failure);
     if (error !== undefined && !(error instanceof UserError)) throw error;
     return error instanceof NoRoom ? error : undefined;
   }
@@ -158,9 +153,9 @@ class Reshard {
     if (counts.size > 0 && !isResumed) await move.unconfirmed?.confirm();
     for (let left = move.slots; left.length > 0; isNew = false) {
       const slots = isResumed ? left : isNew ? [firstSlotOf(left, counts)] : nextGroup(left, counts, this.limits);
-      const group: KeyMove = { ...move, slots, onContinue: async () => requireRoom?.([{ from, to, slots: [] }]) };
+      const group: KeyMove = { ...move, slots, requireRoom: (bytes) => requireRoom?.(to, bytes) };
       if (isResumed) this.open = group;
-      await requireRoom?.([group]);
+      await requireRoom?.(to, slots.some((slot) => counts.has(slot)) ? 1 : 0);
       this.open = group;
       const { keys, claim, times } = await moveKeyByKey(group);
       this.open = null;
@@ -175,7 +170,6 @@ class Reshard {
   /** Called when no slot is open. Throws after the stop signal. */
   private record(group: Transfer<ReachableNode>, keys: KeyCounts): void {
     const { signal, advice = RUN_AGAIN, onProgress, onMoved } = this.control;
-    this.done.push(group);
     this.moved += group.slots.length;
     onMoved?.(group, keys);
     onProgress?.(this.moved, this.total);
@@ -183,43 +177,19 @@ class Reshard {
       throw new Refusal(`Interrupted after ${this.moved} of ${this.total} slots. ${advice}`);
   }
 
-  /** Closes what can be closed after a failure. Returns the error, which then describes the state. */
-  private async cleanUp(transfer: Transfer<ReachableNode>, error: UserError): Promise<UserError> {
+  /**
+   * Closes what can be closed after a failure. Returns the error, which then describes the state. No key moves back,
+   * because clients would miss it on its way.
+   */
+  private async cleanUp(transfer: Transfer<ReachableNode>, cause: UserError): Promise<UserError> {
     const { open, control } = this;
     const cleanup = open ? await closeUnsplitSlots(open) : { moved: [], open: [], failure: null };
-    const isFull = error instanceof NoRoom || (error instanceof TargetFull && control.requireRoom !== undefined);
-    if (isFull && cleanup.failure === null) {
-      this.done.push({ ...transfer, slots: cleanup.moved });
-      const outcome = await this.takeBack({ ...transfer, slots: cleanup.open });
-      const refusal = error instanceof NoRoom ? error : new NoRoom(`${error.problem}\n${cureFor(transfer.to)}`);
-      return amend(refusal, 'problem', outcome);
-    }
-    if (open === null) return error;
+    const isFull = cause instanceof NoRoom || cause instanceof TargetFull;
+    const error = (isFull && (await this.lackOfRoom(transfer.to, this.transfers))) || cause;
+    if (open === null && (this.moved === 0 || control.signal?.aborted)) return error;
     const progress = `${this.moved + cleanup.moved.length} of ${this.total} slots have moved.`;
-    return amend(error, 'problem', `${progress} ${describeCleanup(transfer, cleanup, control)}`);
-  }
-
-  /**
-   * Moves back what a full target has received: the keys of the slots that are still open, and then the other slots.
-   * Returns a description of the outcome.
-   */
-  private async takeBack({ from, to, slots }: Transfer<ReachableNode>): Promise<string> {
-    await setSlots(from, slots, 'STABLE');
-    if (slots.length > 0) await returnKeys(this.survey, { from: to, to: from, slots });
-    const received = this.done.filter((group) => group.to === to);
-    const kept = to.line.slots.length === 0 ? received.flatMap((group) => group.slots)[0] : undefined;
-    const returns: Transfer<ReachableNode>[] = [];
-    for (const source of new Set(received.map((group) => group.from))) {
-      const given = received.flatMap((group) => (group.from === source ? group.slots : []));
-      const back = given.filter((slot) => slot !== kept).sort((a, b) => a - b);
-      if (back.length > 0 && !(await isReplica(source))) returns.push({ from: to, to: source, slots: back });
-    }
-    if (returns.length > 0) await waitForAgreement(this.survey.nodes.filter(isReachable));
-    await runTransfers(this.survey, returns, {});
-    const count = returns.reduce((sum, one) => sum + one.slots.length, slots.length);
-    const returned = `The move was taken back: ${counted(count, 'slot has', 'slots have')} returned, and no slot is open.`;
-    const stays = `Slot ${kept} stays on ${to.member.name}, because a primary that loses its last slot becomes a replica.`;
-    return [...(count > 0 ? [returned] : []), ...(kept === undefined ? [] : [stays])].join('\n');
+    amend(error, 'problem', `${progress} ${describeCleanup(transfer, cleanup, control)}`);
+    return amend(error, 'advice', error instanceof NoRoom ? RUN_AGAIN : '');
   }
 }
 

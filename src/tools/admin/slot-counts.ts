@@ -1,6 +1,6 @@
 /** Counts the keys of slots, in every database: a Valkey cluster can have several. */
 import { fieldOf, hasKeyspaceSection, keyCountsOf, parseInfo } from '../../client/info.js';
-import { keySlot } from '../../slots/key-slot.js';
+import { slotOf } from '../copy/key-reader.js';
 import { ask, type CommandTarget, send, sendBatch } from './operations.js';
 
 export const MAX_COUNTED_SLOTS = 128;
@@ -57,15 +57,20 @@ export async function countInDatabase(node: CommandTarget, slots: readonly numbe
 /** Returns null if the server refuses SCAN. */
 async function scanSlots(node: CommandTarget): Promise<KeyCounts | null> {
   const [counts, seen] = [new Map<number, number>(), new Set<string>()];
-  let cursor = '0';
-  do {
+  const isComplete = await scan(node, (keys) => {
+    for (const key of keys)
+      if (seen.size < seen.add(key.toString('latin1')).size)
+        counts.set(slotOf(key), (counts.get(slotOf(key)) ?? 0) + 1);
+  });
+  return isComplete ? counts : null;
+}
+
+/** Returns false if the server refuses SCAN. A key may come more than once. */
+export async function scan(node: CommandTarget, onKeys: (keys: Buffer[]) => unknown): Promise<boolean> {
+  for (let cursor = '0'; ; ) {
     const reply = await ask(node, 'SCAN', cursor, 'COUNT', SCAN_COUNT);
-    if (!Array.isArray(reply)) return null;
-    cursor = String(reply[0]);
-    for (const key of reply[1] as Buffer[]) {
-      const slot = keySlot(key, 0, key.length);
-      if (seen.size < seen.add(key.toString('latin1')).size) counts.set(slot, (counts.get(slot) ?? 0) + 1);
-    }
-  } while (cursor !== '0');
-  return counts;
+    if (!Array.isArray(reply)) return false;
+    await onKeys(reply[1] as Buffer[]);
+    if ((cursor = String(reply[0])) === '0') return true;
+  }
 }

@@ -6,9 +6,10 @@ import { UserError } from '../user-error.js';
 import { addressOf } from './addresses.js';
 import { compareCopies, conflictOf } from './conflicts.js';
 import { ChangeError } from './errors.js';
+import { chunksOf } from './groups.js';
 import { ask, replicasOf, replyFailure, send, sendBatch } from './operations.js';
 import type { Transfer } from './rebalance-plan.js';
-import { hasMemoryLimit, splitBySize } from './room.js';
+import { hasMemoryLimit, sizesOf } from './room.js';
 import { countInDatabase, inDatabase, inEachDatabase, type KeyCounts, MAX_COUNTED_SLOTS } from './slot-counts.js';
 import { type ReachableNode, SILENCE_MS, type Survey } from './survey.js';
 import { UnconfirmedKeys } from './unconfirmed.js';
@@ -25,19 +26,27 @@ export const DEFAULT_MIGRATE: MigrateOptions = { batchSize: 100, timeoutMs: 60_0
 
 /** A large slot is listed this many batches at a time. */
 const BATCHES_PER_LISTING = 10;
+/** Both nodes hold a batch in their buffers, which count towards `maxmemory`. A larger key moves alone. */
+const BATCH_BYTES = { unlimited: 1 << 20, withMaxmemory: 256 << 10 };
+
+interface SizedKey {
+  readonly key: Buffer;
+  readonly bytes: number;
+}
 
 export interface KeyMove extends Transfer<ReachableNode>, MigrateOptions {
   /** Where the source reaches the target, and the arguments with which it logs in there. */
   readonly target: Address;
   readonly auth: readonly string[];
+  readonly batchBytes: number;
   /** The reachable replicas of the source. */
   readonly replicas: readonly ReachableNode[];
   /** Null if the target has no replica to wait for. */
   readonly unconfirmed: UnconfirmedKeys | null;
   /** True if clients already use the target's copy of a key that both nodes have. */
   readonly isTargetServing?: boolean;
-  /** Called during the move of a large slot. It may throw to end the move. */
-  onContinue?(): Promise<void>;
+  /** Throws unless the target can take that many bytes. */
+  requireRoom?(bytes: number): Promise<void> | undefined;
 }
 
 /** The target has refused keys, because it has reached `maxmemory`. */
@@ -51,12 +60,14 @@ export async function keyMoveOf(
 ): Promise<KeyMove> {
   const { from, to } = transfer;
   const { user, password } = survey.credentials;
+  const bytes = BATCH_BYTES[[from, to].some(hasMemoryLimit) ? 'withMaxmemory' : 'unlimited'];
   const login = password === null ? [] : user === null ? ['AUTH', password] : ['AUTH2', user, password];
   return {
     ...options,
     ...transfer,
     target: await addressOf(to, from, survey.credentials),
     auth: to.connection.needsNoLogin ? [] : login,
+    batchBytes: Math.min(bytes, survey.batchBytes ?? bytes),
     replicas: replicasOf(survey, from),
     unconfirmed: await UnconfirmedKeys.of(survey, transfer),
   };
@@ -72,8 +83,7 @@ export async function moveKeys(move: KeyMove): Promise<KeyCounts> {
   const conflicts: Buffer[] = [];
   const moveDatabase = async (database: number, size: number): Promise<void> => {
     const slots = size < move.slots.length ? [...(await countInDatabase(from, move.slots, size)).keys()] : move.slots;
-    const listings = slots.map((slot) => ['CLUSTER', 'GETKEYSINSLOT', slot, batchSize]);
-    const lists = (await sendBatch(from, listings)) as Buffer[][];
+    const lists = await listKeys(move, slots, batchSize);
     for (const [i, slot] of slots.entries()) {
       const listed = lists[i] ?? [];
       if (listed.length === 0) continue;
@@ -101,34 +111,44 @@ export async function moveListedKeys(move: KeyMove, keys: readonly Buffer[]): Pr
   if (different?.length) throw conflictOf(move, different);
 }
 
+async function listKeys(move: KeyMove, slots: readonly number[], limit: number): Promise<SizedKey[][]> {
+  const listings = slots.map((slot) => ['CLUSTER', 'GETKEYSINSLOT', slot, limit]);
+  const lists = (await sendBatch(move.from, listings)) as Buffer[][];
+  const sizes = await sizesOf(move.from, lists.flat(), move.isTargetServing);
+  let at = 0;
+  return lists.map((keys) => keys.map((key) => ({ key, bytes: sizes[at++] ?? 0 })));
+}
+
 /** Moves all keys of a slot in one database, except those with a different value on the target. */
 async function moveSlot(
   move: KeyMove,
   database: number,
   slot: number,
-  listed: readonly Buffer[],
+  listed: readonly SizedKey[],
 ): Promise<{ moved: number; different: Buffer[] }> {
-  const { from, batchSize } = move;
+  const { batchSize, batchBytes } = move;
   const different = new Map<string, Buffer>();
   let moved = 0;
   for (let [keys, limit] = [listed, batchSize]; ; ) {
-    const movable = different.size === 0 ? keys : keys.filter((key) => !different.has(key.toString('latin1')));
+    const movable = different.size === 0 ? keys : keys.filter(({ key }) => !different.has(key.toString('latin1')));
     let isLast = keys.length < limit;
-    for (let at = 0; at < movable.length; at += batchSize) {
-      if (at > 0 && hasMemoryLimit(move.to)) await move.onContinue?.();
-      const some = movable.slice(at, at + batchSize);
-      for (const batch of move.unconfirmed ? await splitBySize(from, some) : [some]) {
-        const left = await moveBatch(move, database, batch);
-        for (const key of left ?? []) different.set(key.toString('latin1'), key);
-        moved += batch.length;
-        isLast &&= left === null;
-      }
+    for (const [i, batch] of chunksOf(movable, ({ bytes }) => bytes, batchBytes, batchSize).entries()) {
+      const bytes = batch.reduce((sum, one) => sum + one.bytes, 0);
+      // The target may also get a limit during the move of a large slot.
+      if (hasMemoryLimit(move.to) || (i === 0 && moved > 0)) await move.requireRoom?.(bytes);
+      const left = await moveBatch(
+        move,
+        database,
+        batch.map(({ key }) => key),
+      );
+      for (const key of left ?? []) different.set(key.toString('latin1'), key);
+      moved += batch.length;
+      isLast &&= left === null;
     }
     if (isLast || movable.length === 0) return { moved, different: [...different.values()] };
-    if (keys !== listed) await move.onContinue?.();
     // The keys that stay are listed again each time.
     limit = BATCHES_PER_LISTING * batchSize + 2 * different.size;
-    keys = (await send(from, 'CLUSTER', 'GETKEYSINSLOT', slot, limit)) as Buffer[];
+    [keys = []] = await listKeys(move, [slot], limit);
   }
 }
 
@@ -151,7 +171,8 @@ async function moveBatch(move: KeyMove, database: number, keys: readonly Buffer[
 
 function migrate(move: KeyMove, database: number, keys: readonly Buffer[], replace: boolean): Promise<Reply> {
   const run = (): Promise<Reply> => ask(move.from, ...migrateCommand(move, keys, { database, replace }));
-  return move.unconfirmed?.keep({ database, keys, isImporting: move.isTargetServing ?? false }, run) ?? run();
+  const { batchBytes, isTargetServing: isImporting = false } = move;
+  return move.unconfirmed?.keep({ database, keys, isImporting, batchBytes }, run) ?? run();
 }
 
 function refusalOf({ from, to }: KeyMove, reply: ReplyError): ChangeError {

@@ -90,6 +90,8 @@ export interface Survey {
   /** True if the only problems are replicas without a link, as is normal for a moment after a failover or restart. */
   readonly lacksOnlyLinks?: boolean;
   readonly credentials: Credentials;
+  /** Limits each MIGRATE, after a source has disconnected this program in an earlier round. */
+  readonly batchBytes?: number;
 }
 
 export function isReachable(node: SurveyedNode): node is ReachableNode {

@@ -4,25 +4,37 @@
  *
  *    source    DUMP ─ MIGRATE ─ DUMP ─ MIGRATE                    the payloads stay in this process
  *    target                                     WAIT ─┬─ all replicas have them: the payloads are dropped
- *                                                     └─ it fails: its successor gets the keys that it lacks
+ *                                                     └─ it fails: its successor's offset decides
+ *
+ * A key that the successor lacks may never have arrived, or a client may have deleted it since. So a key is restored
+ * only if the successor's part of the replication stream ends before the key's RESTORE can. If the offsets cannot
+ * tell, and the successor has no equal copy, the key goes to a file, and the user decides.
  */
-import { count, type Fields, field, parseInfo, replicasOf as connectedReplicasOf } from '../../client/info.js';
+import { formatAddress } from '../../client/address.js';
+import { count, type Fields, field, fieldOf, parseInfo, replicasOf as connectedReplicasOf } from '../../client/info.js';
 import { type Reply, ReplyError } from '../../resp/reply-reader.js';
-import { keySlot } from '../../slots/key-slot.js';
+import { slotOf } from '../copy/key-reader.js';
+import { type KeySaver, saveKeys } from '../copy/saved-keys.js';
+import type { Argument } from '../net/batch.js';
+import type { ClientHost } from '../net/client-host.js';
+import { CLOSED } from '../net/connection.js';
 import { isTransient } from '../net/errors.js';
 import { slotsIn } from '../plan.js';
+import { shellQuote } from '../shell-quote.js';
 import { counted, UserError } from '../user-error.js';
+import { haveSameContent } from './conflicts.js';
 import { ChangeError, NodeDown } from './errors.js';
 import { markImporting } from './marks.js';
 import {
   askBatch,
+  askForKeys,
   EMPTY_WRITE,
   electionTimeOf,
   infoOf,
+  isError,
   missingAfter,
   ownLineOf,
   replicasOf,
-  replyFailure,
 } from './operations.js';
 import type { Transfer } from './rebalance-plan.js';
 import { inDatabase } from './slot-counts.js';
@@ -39,20 +51,41 @@ interface SavedKey {
   readonly payload: Buffer;
   /** On the monotonic clock, or null without a TTL. */
   readonly expiresAt: number | null;
+  /** The key's RESTORE ends between these offsets of the target's stream. An unknown bound is NaN. */
+  readonly minEnd: number;
+  maxEnd: number;
 }
 
 interface Keys {
   readonly database: number;
   readonly keys: readonly Buffer[];
-  /** True if the source does not own the slot, and needs ASKING. */
   readonly isImporting: boolean;
+  readonly batchBytes: number;
+}
+
+/** The source has closed the connection while it was sending payloads, and is still running. */
+export class Disconnected extends ChangeError {
+  constructor(
+    name: string,
+    readonly batchBytes: number,
+  ) {
+    super(
+      'failed',
+      `${name} has closed the connection while it was sending up to ${Math.ceil(batchBytes / 1024)} KB of values, or one larger value. ` +
+        'Raise its client-output-buffer-limit for normal clients',
+    );
+  }
+}
+
+/** Keys are in a file, which the message names. The operation can go on, but must not end as a success. */
+export class KeysInFile extends ChangeError {
+  /** The message without the later lines about open slots. */
+  readonly summary = this.problem;
 }
 
 export class UnconfirmedKeys {
   private saved: SavedKey[] = [];
   private bytes = 0;
-  /** An offset of the target's stream that follows all saved keys, or null if none is known. */
-  private endOffset: number | null = null;
 
   private constructor(
     private readonly survey: Survey,
@@ -75,15 +108,14 @@ export class UnconfirmedKeys {
   }
 
   /** Runs a MIGRATE of some keys, and keeps their payloads. If the batch is full, it is confirmed first. */
-  async keep({ database, keys, isImporting }: Keys, migrate: () => Promise<Reply>): Promise<Reply> {
+  async keep({ database, keys, isImporting, batchBytes }: Keys, migrate: () => Promise<Reply>): Promise<Reply> {
     if (this.saved.length >= MAX_KEYS || this.bytes >= MAX_BYTES) await this.settle();
-    const read = async (name: string): Promise<Reply[]> => {
-      const commands = keys.flatMap((key) => (isImporting ? [['ASKING'], [name, key]] : [[name, key]]));
-      const replies = await askBatch(this.from, commands);
-      return isImporting ? replies.filter((_, i) => i % 2 === 1) : replies;
-    };
+    const read = (name: string): Promise<Reply[]> => askForKeys(this.from, keys, (key) => [name, key], isImporting);
+    let offset = await this.readOffset();
     // The source runs these without a pause, so no client writes in between.
-    const [ttls, payloads, reply] = await Promise.all([read('PTTL'), read('DUMP'), migrate()]);
+    const [ttls, payloads, reply] = await Promise.all([read('PTTL'), read('DUMP'), migrate()]).catch(async (error) => {
+      throw await this.explain(error, batchBytes);
+    });
     // A failed MIGRATE has deleted the keys that the target has acknowledged. Later, a client may delete any other.
     const after = reply instanceof ReplyError ? await read('PTTL') : null;
     const now = this.from.connection.host.monotonicMs();
@@ -91,11 +123,37 @@ export class UnconfirmedKeys {
       const [ttl, payload, left] = [Number(ttls[i]), payloads[i], after?.[i]];
       const hasMoved = after === null || left === -2 || (left instanceof ReplyError && left.code === 'ASK');
       if (!hasMoved || !Buffer.isBuffer(payload)) continue;
-      this.saved.push({ database, key, payload, expiresAt: ttl >= 0 ? now + ttl : null });
+      const minEnd = offset + payload.length;
+      this.saved.push({ database, key, payload, expiresAt: ttl >= 0 ? now + ttl : null, minEnd, maxEnd: Number.NaN });
       this.bytes += payload.length;
-      this.endOffset = null;
+      // The stream has the payloads in this order, except those of keys that have expired before MIGRATE.
+      if (ttl < 0) offset = minEnd;
     }
     return reply;
+  }
+
+  private async explain(error: Error, batchBytes: number): Promise<Error> {
+    const { from } = this;
+    const again = error.cause || error.message.endsWith(CLOSED) ? await this.reconnect(from).catch(() => null) : null;
+    again?.connection.close();
+    const isSameProcess = again && fieldOf(again.info, 'run_id') === fieldOf(from.info, 'run_id');
+    return isSameProcess ? new Disconnected(from.member.name, batchBytes) : error;
+  }
+
+  private async reconnect(node: ReachableNode): Promise<ReachableNode | null> {
+    const server = await openServer(endpointOf(node, this.survey.credentials));
+    if (typeof server === 'string') return null;
+    if ((await nodeIdOf(server.connection).catch(() => null)) === node.id) return { ...node, ...server };
+    server.connection.close();
+    return null;
+  }
+
+  /** Returns the target's offset, which follows all saved keys and precedes the next ones. */
+  private async readOffset(): Promise<number> {
+    const offset = this.endIn(await infoOf(this.to, 'replication'));
+    for (let i = this.saved.length - 1; Number.isNaN(this.saved[i]?.maxEnd); i--)
+      (this.saved[i] as SavedKey).maxEnd = offset;
+    return offset;
   }
 
   /**
@@ -119,18 +177,14 @@ export class UnconfirmedKeys {
   async confirm(): Promise<void> {
     const { to, replicaCount } = this;
     const replicas = replicasOf(this.survey, to);
-    let needed: number | undefined;
-    const readEnd = async (): Promise<void> => {
-      this.endOffset = this.endIn(await infoOf(to, 'replication'));
-      needed = this.endOffset ?? Number.POSITIVE_INFINITY;
-    };
+    let end: Promise<number> | undefined;
     const pending = async (): Promise<string[]> => {
       // WAIT covers only the writes of its own connection. It asks the replicas to acknowledge at once.
       const commands = [EMPTY_WRITE, ['WAIT', replicaCount, WAIT_MS], ['INFO', 'replication']];
-      const [, replies] = await Promise.all([needed ?? readEnd(), askBatch(to, commands)]);
+      const [needed, replies] = await Promise.all([(end ??= this.readOffset()), askBatch(to, commands)]);
       const info = parseInfo(String(replies[2]));
       if (info.get('role') === 'slave') throw new ChangeError('failed', `${to.member.name} has become a replica`);
-      if (onlineReplicasOf(info).filter(({ offset }) => offset >= (needed ?? 0)).length >= replicaCount) return [];
+      if (onlineReplicasOf(info).filter(({ offset }) => offset >= needed).length >= replicaCount) return [];
       const lost = replicas.find(({ connection }) => connection.isLost);
       if (lost) throw new ChangeError('unacknowledged', `The replica ${lost.member.name} has stopped answering`);
       return [`a replica of ${to.member.name} has not acknowledged its writes`];
@@ -143,40 +197,33 @@ export class UnconfirmedKeys {
     );
   }
 
-  /** Returns how much of the target's stream a server has, or null if it has another history. */
-  private endIn(info: Fields): number | null {
+  /** Returns how much of the target's stream a server has. For another history it is NaN, which proves nothing. */
+  private endIn(info: Fields): number {
     if (field(info, 'master_replid') === this.replicationId) return count(info, 'master_repl_offset');
-    return field(info, 'master_replid2') === this.replicationId ? count(info, 'second_repl_offset') - 1 : null;
+    return field(info, 'master_replid2') === this.replicationId ? count(info, 'second_repl_offset') - 1 : Number.NaN;
   }
 
   /** Waits until the target's shard has a primary that is no longer in doubt, and restores the keys there. */
   private async rescue(cause: UserError): Promise<void> {
-    const { survey, to } = this;
+    const { survey, from, to } = this;
     const shard = [...replicasOf(survey, to), to];
     const opened: ReachableNode[] = [];
-    const restoredOn = new Set<ReachableNode>();
-    const examine = async (i: number): Promise<boolean> => {
-      let node = shard[i] as ReachableNode;
-      if (node.connection.isLost) {
-        const server = await openServer(endpointOf(node, survey.credentials));
-        if (typeof server === 'string') return false;
-        opened.push((node = { ...node, ...server }));
-        if ((await nodeIdOf(node.connection)) !== node.id) return false;
-        shard[i] = node;
-      }
+    const examine = async (known: ReachableNode, i: number): Promise<boolean> => {
+      const node = known.connection.isLost ? await this.reconnect(known) : known;
+      if (node === null) return false;
+      if (node !== known) opened.push((shard[i] = node));
       const info = await infoOf(node, 'replication');
       if (info.get('role') !== 'master') return false;
       const isUnharmed = node.id === to.id && field(info, 'master_replid') === this.replicationId;
-      if (isUnharmed || (this.endIn(info) ?? -1) >= (this.endOffset ?? Number.POSITIVE_INFINITY)) return true;
-      if (!restoredOn.has(node) && !(await this.restoreOn(node))) return false;
-      restoredOn.add(node);
       // A replica may still replace a target that has restarted.
-      return node.id !== to.id || onlineReplicasOf(info).length > 0;
+      if (node.id === to.id && !isUnharmed && onlineReplicasOf(info).length === 0) return false;
+      this.saved = this.saved.filter(({ maxEnd }) => !(isUnharmed || maxEnd <= this.endIn(info)));
+      return this.saved.length === 0 || this.restoreOn(node, this.endIn(info));
     };
     let reason = 'neither it nor a replica is a primary again';
     const pending = async (): Promise<string[]> => {
-      for (const i of shard.keys()) {
-        const isDone = await examine(i).catch((error) => {
+      for (const [i, node] of shard.entries()) {
+        const isDone = await examine(node, i).catch((error) => {
           if (!(error instanceof UserError)) throw error;
           reason = error.message;
         });
@@ -184,40 +231,51 @@ export class UnconfirmedKeys {
       }
       return [`a successor of ${to.member.name}`];
     };
-    try {
-      const witness = [this.from, ...shard].find(({ connection }) => !connection.isLost);
-      const waitMs = await electionTimeOf(witness).catch(() => electionTimeOf(undefined));
-      // The stop signal must not end this wait, because this process may have the only copy.
-      if ((await missingAfter(waitMs, { member: to.member, connection: to.connection }, pending)).length === 0) return;
-    } finally {
-      for (const { connection } of opened) connection.close();
-    }
+    const witness = [from, ...shard].find(({ connection }) => !connection.isLost);
+    const waitMs = await electionTimeOf(witness).catch(() => electionTimeOf(undefined));
+    // The stop signal must not end this wait, because this process may have the only copy.
+    const missing = await missingAfter(waitMs, { member: to.member, connection: to.connection }, pending).finally(
+      () => {
+        for (const { connection } of opened) connection.close();
+      },
+    );
+    if (this.saved.length === 0) return;
+    const host: ClientHost & Partial<KeySaver> = to.connection.host;
+    const wallAt = (at: number | null): number | null => at && Math.ceil(at - host.monotonicMs() + host.wallMs());
+    const entries = this.saved.map((one) => ({ ...one, expireAt: wallAt(one.expiresAt) }));
+    const path = await (host.saveKeys ?? saveKeys)(entries, from.member.name);
+    const keys = `${counted(entries.length, 'key', 'keys')} that moved last`;
+    const file =
+      `Their values before the move are in ${path}. To load the missing keys, including any that clients have ` +
+      `deleted since, run: sextet restore --skip ${shellQuote(path)} ${formatAddress(from.connection.address)}`;
+    const lost = `${to.member.name} has failed, and its successor lacks ${keys}, or has other values for them`;
+    if (missing.length === 0) throw new KeysInFile('failed', `${lost}. Clients may be the cause.\n${file}`);
     throw new NodeDown(
-      `${cause.message}\n${to.member.name} may have the only copy of ${counted(this.saved.length, 'key', 'keys')} that ` +
-        `moved last, and they could not be restored: ${reason}. Restart it instead of promoting a replica`,
+      `${cause.message}\n${to.member.name} may have the only copy of ${keys}, and they could not be restored: ` +
+        `${reason}. Restart it instead of promoting a replica.\n${file}`,
     );
   }
 
-  /** Restores the saved keys that a node lacks. Returns false if it cannot take writes yet. */
-  private async restoreOn(node: ReachableNode): Promise<boolean> {
+  /**
+   * Restores the keys that follow the offset `received`, and keeps only those of which the node then has no equal copy.
+   * Returns false if the node cannot take writes yet.
+   */
+  private async restoreOn(node: ReachableNode, received: number): Promise<boolean> {
     const owned = new Set(slotsIn((await ownLineOf(node)).slots));
-    const slots = new Set(this.saved.map(({ key }) => keySlot(key, 0, key.length)));
-    const foreign = [...slots].filter((slot) => !owned.has(slot));
+    const foreign = [...new Set(this.saved.map(({ key }) => slotOf(key)))].filter((slot) => !owned.has(slot));
     if (foreign.length > 0) await markImporting(node, foreign, this.from);
     for (const database of new Set(this.saved.map((one) => one.database))) {
       const now = node.connection.host.monotonicMs();
-      const commands = this.saved
-        .filter((one) => one.database === database && (one.expiresAt === null || one.expiresAt > now))
-        .flatMap(({ key, payload, expiresAt }) => [
-          ['ASKING'],
-          ['RESTORE', key, expiresAt === null ? 0 : Math.ceil(expiresAt - now), payload],
-        ]);
-      const replies = await inDatabase(node, database, () => askBatch(node, commands));
-      const error = replies.find(
-        (reply): reply is ReplyError => reply instanceof ReplyError && reply.code !== 'BUSYKEY',
-      );
-      if (error && isTransient(error)) return false;
-      if (error) throw replyFailure(`${node.member.name} refused RESTORE`, error);
+      this.saved = this.saved.filter(({ expiresAt }) => expiresAt === null || expiresAt > now);
+      const keys = this.saved.filter((one) => one.database === database);
+      const commandOf = ({ key, payload, expiresAt, minEnd }: SavedKey): Argument[] =>
+        received < minEnd ? ['RESTORE', key, Math.ceil((expiresAt ?? now) - now), payload] : ['DUMP', key];
+      const replies = await inDatabase(node, database, () => askForKeys(node, keys, commandOf, true));
+      const isSafe = ({ payload, minEnd }: SavedKey, reply: Reply | undefined): boolean =>
+        received < minEnd ? !isError(reply) : Buffer.isBuffer(reply) && haveSameContent(reply, payload);
+      const safe = new Set(keys.filter((one, i) => isSafe(one, replies[i])));
+      this.saved = this.saved.filter((one) => !safe.has(one));
+      if (replies.some((reply) => reply instanceof ReplyError && isTransient(reply))) return false;
     }
     return true;
   }

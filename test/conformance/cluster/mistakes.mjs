@@ -65,9 +65,13 @@ class Scene {
     await this.withClient((client) => Promise.all(this.keys.map((key) => client.set(key, key.padEnd(bytes)))));
   }
 
-  async expectAllKeys() {
+  async countMissing() {
     const found = await this.withClient((client) => Promise.all(this.keys.map((key) => client.exists(key))));
-    expectSame(found.filter((one) => one === 0).length, 0, 'the number of missing keys');
+    return found.filter((one) => one === 0).length;
+  }
+
+  async expectAllKeys() {
+    expectSame(await this.countMissing(), 0, 'the number of missing keys');
     for (const node of this.nodes.filter(({ server }) => !server.hasExited()))
       expect(!(await node.call('CLUSTER', 'NODES')).includes('['), `a slot is open on ${node.name}`);
   }
@@ -108,10 +112,21 @@ class Scene {
 }
 
 const removal = (node, entry) => ['remove-node', node.id, '--cluster', entry.port];
+/** Moves the last hundred slots of the second of two shards, among them that of `LATE_TAG`. */
+const shrinking = ({ port }) => ['rebalance', port, '--weight', `${port}=0.975`];
+const LATE_TAG = 'fv';
 
 async function leaveRoom(node, bytes, policy) {
   const used = Number(await node.field('memory', 'used_memory'));
   await node.call('CONFIG', 'SET', 'maxmemory', used + bytes, 'maxmemory-policy', policy);
+}
+
+/** The command has stopped for lack of room. It must complete after its advice is followed. */
+async function raiseAndRepeat(scene, { code, output }, target, args) {
+  const [, limit] = /need about [\d.]+ MB\. Raise maxmemory on \S+ to (\d+mb)/.exec(output) ?? [];
+  expect(code === 1 && limit !== undefined, output);
+  await target.call('CONFIG', 'SET', 'maxmemory', limit);
+  await scene.succeed(args);
 }
 
 const CASES = {
@@ -208,6 +223,52 @@ const CASES = {
     await scene.expectAllKeys();
   },
 
+  async 'a crash of the target after clients have deleted keys there'(scene) {
+    const [, , [source], [target, replica]] = await scene.form([1, 1, 1, 2], { config: KEY_BY_KEY[scene.kind] });
+    // The source gives its last slots away, and this tag has slot 12182. One confirmation covers all its keys.
+    const all = Array.from({ length: 4500 }, (_, i) => `{foo}${i}`);
+    await Promise.all(all.map((key) => source.call('SET', key, key, 'EX', 1000)));
+    await replica.untilSynced(target);
+    const weights = [`${source.port}=0.5`, `${target.port}=1.5`].flatMap((one) => ['--weight', one]);
+    const args = ['rebalance', source.port, ...weights];
+    const { tool, ended } = await scene.launchUntilMoving(args, source, 150);
+    // The last batch that has arrived is one whose end the command may not know.
+    const deleted = await target.call('CLUSTER', 'GETKEYSINSLOT', 12182, all.length);
+    await Promise.all(deleted.flatMap((key) => [target.call('ASKING'), target.call('DEL', key)]));
+    expectSame(await target.call('WAIT', 1, 0), 1, 'the replicas that have the deletions');
+    await target.kill();
+    tool.kill('SIGCONT');
+    const { code, output } = await ended;
+    scene.keys = deleted;
+    expectSame(await scene.countMissing(), deleted.length, `the keys that stay deleted\n${output}\n`);
+    const [, path, address] = /run: sextet restore --skip (\S+) (\S+)/.exec(output) ?? [];
+    expect(code === (path ? 1 : 0), output);
+    scene.keys = all;
+    if (path === undefined) return;
+    const before = await scene.countMissing();
+    await scene.succeed(['restore', '--skip', path, address]);
+    const [, saved] = /lacks (\d+) keys/.exec(output);
+    expectSame(before - (await scene.countMissing()), Number(saved), 'the keys that the file has brought back');
+  },
+
+  async 'no replica lists an open slot after a move'(scene) {
+    const config = scene.kind === 'ours' ? { compat: 'valkey-9', ...KEY_BY_KEY.valkey } : KEY_BY_KEY[scene.kind];
+    const [[source], [target, replica]] = await scene.form([2, 2], { config });
+    await scene.fill(300);
+    await replica.untilSynced(target);
+    // The replica saves a mark, and a full sync does not tell it that the slot has been closed since.
+    await target.call('CLUSTER', 'SETSLOT', 0, 'IMPORTING', source.id);
+    await replica.call('CLUSTER', 'SAVECONFIG');
+    await replica.kill();
+    await until(async () => (await target.field('replication', 'connected_slaves')) === '0');
+    await target.call('CLUSTER', 'SETSLOT', 0, 'STABLE');
+    await replica.start();
+    await replica.untilSynced(target);
+    await scene.succeed(['rebalance', source.port, '--weight', `${source.port}=0.9`]);
+    for (const node of scene.nodes)
+      expect(!(await node.call('CLUSTER', 'NODES')).includes('['), `a slot is open on ${node.name}`);
+  },
+
   async 'a crash of the source, which is also the entry node'(scene) {
     const [[source], , , [target]] = await scene.form([2, 1, 1, 1], { owners: 3, config: KEY_BY_KEY[scene.kind] });
     await scene.fill(30_000);
@@ -244,15 +305,14 @@ const CASES = {
   async 'a target that runs full after the check'(scene) {
     const [[staying], [leaving]] = await scene.form([1, 1], { config: KEY_BY_KEY[scene.kind] });
     await scene.fill(20_000, 1000);
-    const before = await staying.call('DBSIZE');
     const { tool, ended } = await scene.launchUntilMoving(removal(leaving, staying), leaving, 1000);
     await leaveRoom(staying, 10_000, 'noeviction');
     tool.kill('SIGCONT');
-    const { code, output } = await ended;
-    expect(code === 1 && output.includes('was taken back'), output);
-    expectSame(await staying.call('DBSIZE'), before, 'the keys on the target');
+    const result = await ended;
+    expect(/\d+ of 8192 slots have moved/.test(result.output), result.output);
+    expectSame(await scene.countMissing(), 0, 'the keys that clients miss after the stop');
+    await raiseAndRepeat(scene, result, staying, removal(leaving, staying));
     await scene.expectAllKeys();
-    await scene.withClient((client) => Promise.all(scene.keys.slice(0, 50).map((key) => client.set(key, 'v'))));
   },
 
   async 'a target that runs full during the move of one slot'(scene) {
@@ -268,11 +328,62 @@ const CASES = {
     tool.kill('SIGSTOP');
     await leaveRoom(staying, 10e6, 'allkeys-lru');
     tool.kill('SIGCONT');
-    const { code, output } = await ended;
-    expect(code === 1 && output.includes('was taken back'), output);
+    const result = await ended;
     const evicted = Number(await staying.field('stats', 'evicted_keys'));
-    expect(evicted < before, `${evicted} keys were evicted:\n${output}`);
-    expect(evicted === 0 || /evicted \d+ key/.test(output), output);
+    expect(evicted < before, `${evicted} keys were evicted:\n${result.output}`);
+    expect(evicted === 0 || /evicted \d+ key/.test(result.output), result.output);
+    scene.keys.push(...Array.from({ length: 5000 }, (_, i) => `{a}${i}`));
+    expectSame(await scene.countMissing(), evicted, 'the keys that clients miss after the stop');
+    await leaving.call('CONFIG', 'SET', 'rdb-key-save-delay', 0);
+    await raiseAndRepeat(scene, result, staying, removal(leaving, staying));
+    expectSame(await scene.countMissing(), evicted, 'the number of missing keys');
+  },
+
+  async 'large values that a sample would miss'(scene) {
+    const [[staying], [leaving]] = await scene.form([1, 1]);
+    await scene.fill(2000);
+    const fields = Array.from({ length: 19 }, (_, i) => [`field:${i}`, i]).flat();
+    const hashes = Array.from({ length: 100 }, (_, i) => `{a}hash:${i}`);
+    for (const key of hashes) await leaving.call('HSET', key, ...fields, 'large', 'x'.repeat(200_000));
+    // The slot is too large to be listed at once.
+    const small = Array.from({ length: 6000 }, (_, i) => `{a}${i}`);
+    await Promise.all(small.map((key) => leaving.call('SET', key, 1)));
+    scene.keys.push(...hashes, ...small);
+    await leaveRoom(staying, 15e6, 'allkeys-lru');
+    await scene.expectRefusal(removal(leaving, staying), /need about (19|2\d)\.\d+ MB/);
+    await raiseAndRepeat(
+      scene,
+      await scene.launch(removal(leaving, staying)).ended,
+      staying,
+      removal(leaving, staying),
+    );
+    await scene.expectAllKeys();
+  },
+
+  async 'large values and a limit on the output buffer'(scene) {
+    const [[target], [source]] = await scene.form([2, 1], { config: KEY_BY_KEY[scene.kind] });
+    scene.keys = Array.from({ length: 100 }, (_, i) => `{${LATE_TAG}}${i}`);
+    for (const key of scene.keys) await source.call('SET', key, randomBytes(50_000).toString('hex'));
+    const limitTo = (size) => source.call('CONFIG', 'SET', 'client-output-buffer-limit', `normal ${size} 0 0`);
+    await limitTo('64kb');
+    const { code, output } = await scene.launch(shrinking(source)).ended;
+    // sextet sends a single reply that exceeds the limit.
+    expect(scene.kind === 'ours' ? code === 0 : /Raise its client-output-buffer-limit/.test(output), output);
+    expectSame(await scene.countMissing(), 0, 'the keys that clients miss after the stop');
+    await limitTo('300kb');
+    await scene.succeed(shrinking(source));
+    expectSame(await target.call('DBSIZE'), 100, 'the keys on the target');
+  },
+
+  async 'large values do not fill the memory of the source'(scene) {
+    const [[target], [source]] = await scene.form([2, 1], { config: KEY_BY_KEY[scene.kind] });
+    const value = randomBytes(2e6).toString('hex');
+    for (let i = 0; i < 25; i++) await source.call('SET', `{${LATE_TAG}}${i}`, value);
+    const before = Number(await source.field('memory', 'used_memory_peak'));
+    await scene.succeed(shrinking(source));
+    const growth = Number(await source.field('memory', 'used_memory_peak')) - before;
+    expect(growth < 40e6, `the source has grown by ${growth} bytes`);
+    expectSame(await target.call('DBSIZE'), 25, 'the keys on the target');
   },
 
   async 'large values on a source that is near its maxmemory'(scene) {

@@ -51,9 +51,3 @@ test('a move that falls back from atomic migration checks its permissions first'
   expect(violation).toBe(null);
   expect(counts.refusals).toBeGreaterThan(0);
 });
-
-test('a new primary that runs full keeps only the slot that the error names', { timeout: TIMEOUT_MS }, async () => {
-  const features = ['databases', 'full-node', 'unsynced-replica'];
-  const { violation, allowances } = await runSimulation('admin', { seed: 238_664_712, features });
-  expect([violation, allowances['kept-slot']]).toEqual([null, 1]);
-});

@@ -17,6 +17,8 @@ type Fault = (strike: Strike) => Machine | null;
 
 export const KILL = 'kill of the tool';
 export const STALL = 'stalled replica and crash';
+export const FULL = 'full target';
+export const LATE_CRASH = 'crash of the target while the tool is suspended';
 const STALL_MS = 1000;
 /** A stall and the election that follows it are over after this time. */
 export const STALL_AND_ELECTION_MS = STALL_MS + 3 * NODE_TIMEOUT_MS;
@@ -50,7 +52,26 @@ export const FAULTS: Readonly<Record<string, Fault>> = {
     return victim;
   },
   [STALL]: stallAndCrash,
+  [FULL]: (strike) => {
+    const target = targetOf(strike);
+    target?.submit(['CONFIG', 'SET', 'maxmemory', '1', 'maxmemory-policy', 'noeviction']);
+    return target;
+  },
+  // Meanwhile, clients change the keys that have moved, and the replicas receive those writes.
+  [LATE_CRASH]: (strike) => {
+    const [{ world, run }, target] = [strike, targetOf(strike)];
+    if (target === null) return null;
+    run?.process.suspend(STALL_MS);
+    world.sim.clock.after(STALL_MS / 2, () => crash(world, target));
+    return target;
+  },
 };
+
+function targetOf({ world, operation, victim, random }: Strike): Machine | null {
+  const targets = operation.move?.().targets ?? [];
+  const importing = targets.find((one) => world.clusterOf(one)?.moves.isEmpty === false);
+  return importing ?? (targets.includes(victim) ? victim : targets.length > 0 ? random.pick(targets) : null);
+}
 
 function crash(world: World, victim: Machine): Machine {
   world.excuseUnreplicated(victim);
@@ -62,13 +83,11 @@ function crash(world: World, victim: Machine): Machine {
  * The target's stream stops reaching its replicas, and the crash discards what it has buffered for them. The crash also
  * comes if the tool has exited by then.
  */
-function stallAndCrash({ world, operation, victim, random }: Strike): Machine | null {
+function stallAndCrash(strike: Strike): Machine | null {
+  const [{ world, random }, target] = [strike, targetOf(strike)];
   const { network, clock } = world.sim;
-  const targets = operation.move?.().targets.filter((one) => world.replicasOf(one).length > 0) ?? [];
-  if (targets.length === 0) return null;
-  const importing = targets.find((one) => world.clusterOf(one)?.moves.isEmpty === false);
-  const target = importing ?? (targets.includes(victim) ? victim : random.pick(targets));
-  const replicas = world.replicasOf(target);
+  const replicas = target ? world.replicasOf(target) : [];
+  if (target === null || replicas.length === 0) return null;
   const isSuspended = random.chance(0.5);
   for (const replica of replicas) {
     network.cut(target.name, replica.name);

@@ -11,6 +11,8 @@ export interface Mistake {
   readonly text: string;
   /** What the message of a failure must contain. Null if the operation has no reason to fail. */
   readonly cause: RegExp | null;
+  /** True if no check can tell beforehand whether the operation will succeed. */
+  readonly mayStop?: boolean;
   /** Checks the result of a run that has succeeded before the cure. */
   verify?(): void;
   cure(): unknown;
@@ -163,6 +165,7 @@ async function fillTargets({ world, operation, random }: Occasion): Promise<Mist
   return {
     text: `room for ${room} times the data under ${policy}`,
     cause: room === AMPLE_ROOM ? null : /memory/,
+    mayStop: room > 1,
     verify() {
       for (const target of targets)
         if (String(ask(target, ['EVAL', '#!lua\nreturn 1', '0'])).includes('OOM'))

@@ -18,7 +18,6 @@ import { type Focus, Trials } from './trial.js';
 import { type Operation, type Setting, World } from './world.js';
 
 const NEW_WEIGHT = 0.03;
-const HOT_SLOTS = 30;
 const FORCED = 'forced failover';
 
 export function adminSimulation(focus?: Focus): SeededSimulation {
@@ -103,7 +102,7 @@ class Script {
     await this.rebalance(first, firstId);
     if (isUnsynced) await this.forceFailover(first, second);
     if (world.sim.violation !== null) return;
-    this.heat([world.primaryOf(first)]);
+    world.heat([world.primaryOf(first)]);
     await this.failOver(world.primaryOf(first), world.random.pick(this.primariesBeside(first)));
     const leaving = [[first, firstId] as const, [second, secondId] as const];
     for (const [machine, id] of world.primaryOf(first) === first ? leaving : leaving.reverse())
@@ -135,7 +134,7 @@ class Script {
 
   private rebalance(first: Machine, id: string): Promise<void> {
     const { world } = this;
-    this.heat(world.primaries);
+    world.heat(world.primaries);
     const operation: Operation = {
       name: 'rebalance',
       sides: world.primaries,
@@ -160,7 +159,7 @@ class Script {
     const { world } = this;
     const { members } = world;
     const hasSlots = world.slotsOf(machine).length > 0;
-    if (hasSlots) this.heat([machine]);
+    if (hasSlots) world.heat([machine]);
     return this.trials.perform({
       name: hasSlots ? 'remove a primary' : 'remove a replica',
       sides: [machine, machine, ...world.primaries],
@@ -185,25 +184,6 @@ class Script {
       isDone: () => world.slotsOf(world.primaryOf(target)).includes(slot),
       rival: () => null,
     };
-  }
-
-  /** Puts keys into the last slots of the primaries, which move first, and directs the writers there. */
-  private heat(primaries: readonly Machine[]): void {
-    const { world } = this;
-    const owners = new Map(
-      primaries.flatMap((one) =>
-        world
-          .slotsOf(one)
-          .slice(-4 * HOT_SLOTS)
-          .map((slot) => [slot, one] as const),
-      ),
-    );
-    if (owners.size === 0) return;
-    const slots = (world.writers.hotSlots = world.random.shuffle([...owners.keys()]).slice(0, HOT_SLOTS));
-    for (let i = 0; i < 60; i++) {
-      const slot = world.random.pick(slots);
-      world.addKey(owners.get(slot) as Machine, slot);
-    }
   }
 
   /** A forced failover may lose the latest writes, so the writers rest. It must keep all others. */

@@ -9,7 +9,7 @@ import type { Run } from '../../../sim/seeded/runner.js';
 import type { Machine } from '../../../sim/simulation/machine.js';
 import { ask } from '../../copy/simulation/side.js';
 import { NodeDown } from '../errors.js';
-import { FAULTS, KILL, STALL, STALL_AND_ELECTION_MS } from './faults.js';
+import { FAULTS, FULL, KILL, LATE_CRASH, STALL, STALL_AND_ELECTION_MS } from './faults.js';
 import { MISTAKES, type Mistake } from './mistakes.js';
 import { NODE_TIMEOUT_MS, type Operation, PROMISES, type ToolRun, type World } from './world.js';
 
@@ -26,8 +26,13 @@ export interface Focus {
 }
 
 const RIVAL = 'second command';
+const MOVE_FAULTS = [STALL, STALL, LATE_CRASH, FULL];
 /** Failovers are the hardest faults, and have the shortest windows. */
-const FAULT_NAMES = [...Object.keys(FAULTS).filter((name) => name !== STALL), 'manual failover', 'manual failover'];
+const FAULT_NAMES = [
+  ...Object.keys(FAULTS).filter((name) => !MOVE_FAULTS.includes(name)),
+  'manual failover',
+  'manual failover',
+];
 const SURVEY = /^(AUTH|INFO|COMMAND|CLUSTER (NODES|INFO|MYID))/;
 const MAX_WAIT_MS = 500;
 /** A run can name only a few keys with two copies. */
@@ -66,6 +71,7 @@ export class Trials {
     const mistake = given ?? (await this.drawMistake(operation));
     if (sim.violation !== null) return;
     world.recordReplicated();
+    world.writers.model.isDisturbed = name.includes('failover');
     await (mistake ? this.tryWithMistake(operation, mistake) : this.tryWithFault(operation));
     if (sim.violation !== null) return;
     operation.cleanUp?.();
@@ -106,9 +112,8 @@ export class Trials {
     world.checkOutside();
     if (error) {
       counts.refusals++;
-      const kept = /^Slot (\d+) stays on/m.exec(error.message)?.[1];
-      if (kept !== undefined) sim.allowances.use('kept-slot', run);
-      const changed = world.changesSince(run, kept === undefined ? undefined : Number(kept));
+      const isStop = mistake.mayStop === true && error.message.includes('slots have moved');
+      const changed = isStop ? null : world.changesSince(run);
       if (mistake.cause === null) complain(PROMISES.repaired, `it fails: ${error.message}`);
       else if (changed !== null) complain(PROMISES.refused, `${changed}, and it says: ${error.message}`);
       else if (!mistake.cause.test(error.message)) complain(PROMISES.refused, `it only says: ${error.message}`);
@@ -143,7 +148,7 @@ export class Trials {
       if (error) return sim.violate(PROMISES.repaired, `it fails without a fault: ${error.message}`);
     }
     if (fault === KILL) await this.checkNoPause();
-    if (fault === STALL) await driver.pass(STALL_AND_ELECTION_MS);
+    if (fault === STALL || fault === LATE_CRASH) await driver.pass(STALL_AND_ELECTION_MS);
     // A failover holds the writes, and under Redis 7.0 its replica does not know the open slots.
     const checksWriters = (fault === null || fault === KILL) && operation.name !== 'failover';
     if (checksWriters && rival === null) this.checkWriters(operation);
@@ -227,6 +232,7 @@ export class Trials {
         const victim = FAULTS[fault]?.({ world, operation, run, victim: drawn, random: own });
         if (!victim) return null;
         Object.assign(incidents, { fault, victim, isBeforeStart: run === null });
+        world.writers.model.isDisturbed ||= fault !== KILL && fault !== FULL;
         this.counts.faults++;
         return world.note('fault', `${fault} (${victim.name}) ${run === null ? 'before' : `at ${step} of`} "${name}"`);
       });
@@ -255,7 +261,7 @@ export class Trials {
       if (!hasFault || !isFaultDue(run)) return;
       // The fault races with the next requests, or is complete before the tool reads this reply.
       if (random.chance(0.4)) run.process.suspend(random.pick([100, 1500]));
-      const fault = focus?.fault ?? (mayStall && random.chance(0.6) ? STALL : random.pick(FAULT_NAMES));
+      const fault = focus?.fault ?? random.pick(mayStall && random.chance(0.6) ? MOVE_FAULTS : FAULT_NAMES);
       world.sim.clock.after(random.between(0, 4), () => run.end ?? inject(run, to, fault, step));
     };
     return incidents;
@@ -284,6 +290,7 @@ export class Trials {
     for (const machine of members) {
       if (machine.instance === null) machine.boot();
       if (machine.isPaused) machine.resume();
+      machine.submit(['CONFIG', 'SET', 'maxmemory', '0']);
     }
     await driver.pass(4 * NODE_TIMEOUT_MS);
   }

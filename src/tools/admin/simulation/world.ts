@@ -12,6 +12,7 @@ import { Disk } from '../../../sim/simulation/disk.js';
 import { addMachines, agree, formCluster } from '../../../sim/simulation/formation.js';
 import type { Machine } from '../../../sim/simulation/machine.js';
 import type { Simulation } from '../../../sim/simulation/simulation.js';
+import type { KeySaver } from '../../copy/saved-keys.js';
 import { addressOf, ask } from '../../copy/simulation/side.js';
 import { Driver, ToolProcess } from '../../copy/simulation/tool-process.js';
 import type { Endpoint } from '../../net/access.js';
@@ -56,9 +57,6 @@ export interface Operation {
   rival(random: Random): Operation | null;
 }
 
-/** The state of a member at one moment, as text. */
-type Description = (ignoredSlot?: number) => string;
-
 /** One run of the tool. `end` is null while it runs, and stays so if it is killed. */
 export interface ToolRun {
   readonly process: ToolProcess;
@@ -66,13 +64,14 @@ export interface ToolRun {
   readonly steps: string[];
   hasChanged: boolean;
   /** The role, slots and peers of each member before the run. */
-  before: ReadonlyMap<Machine, Description>;
+  before: ReadonlyMap<Machine, string>;
   isKilled: boolean;
   end: { readonly error: UserError | null } | null;
 }
 
 export const NODE_TIMEOUT_MS = 2000;
 const FIRST_PORT = 7000;
+const HOT_SLOTS = 30;
 const SETTLE_MS = 60_000;
 export const LIBRARY = {
   name: 'billing',
@@ -241,6 +240,15 @@ export class World {
     const process = new ToolProcess(this.driver, new Disk(this.random), this.random);
     const run: ToolRun = { process, steps: [], hasChanged: false, before: new Map(), isKilled: false, end: null };
     this.beginOperation(run);
+    let file = '';
+    // The user has these keys as they were before their move.
+    const saveKeys: KeySaver['saveKeys'] = async (entries) => {
+      const names = new Set(entries.map(({ key }) => String(key)));
+      for (const key of writers.keys)
+        if (names.has(key.name)) for (const one of key.acknowledged) this.unreplicated.add(one);
+      return (file = 'saved-keys');
+    };
+    Object.assign(process, { saveKeys });
     if (this.strangers.length > 0) process.onLines = (_, lines) => showFormerAddress(lines);
     process.onWrite = ({ port }, bytes) => {
       const step = nameOf(bytes);
@@ -257,6 +265,7 @@ export class World {
     const operator = { progress: { step: say, note: say }, advice: 'Run it again' };
     const exit = (error: UserError | null): void => {
       say(error?.message ?? 'done');
+      if (!(error?.message ?? '').includes(file)) sim.violate(PROMISES.kept, 'no error names the file with saved keys');
       run.end = { error };
       process.kill();
     };
@@ -273,28 +282,40 @@ export class World {
   }
 
   /** Describes the first member that differs from its state before the run, or returns null. */
-  changesSince({ before }: ToolRun, ignoredSlot?: number): string | null {
-    for (const [machine, earlier] of before) {
-      const [was, is] = [earlier(ignoredSlot), this.describe(machine)(ignoredSlot)];
-      if (was !== is) return `${machine.name} was ${was} and is ${is}`;
-    }
-    return null;
+  changesSince({ before }: ToolRun): string | null {
+    const [machine, was] = [...before].find(([one, state]) => state !== this.describe(one)) ?? [];
+    return machine ? `${machine.name} was ${was} and is ${this.describe(machine)}` : null;
   }
 
-  private describe(machine: Machine): Description {
+  private describe(machine: Machine): string {
     const cluster = this.clusterOf(machine);
-    if (cluster === undefined) return () => 'down';
-    const { role, shardPrimaryId } = cluster;
-    const [slots, peers] = [this.slotsOf(machine), this.peersOf(machine)];
-    const open = cluster.moves.isEmpty ? '' : ', some open';
-    return (ignoredSlot) => {
-      const ranges = formatRanges(rangesOf(slots.filter((slot) => slot !== ignoredSlot)));
-      const place = role === 'primary' ? `a primary of [${ranges}${open}]` : `a replica of ${shardPrimaryId}`;
-      return `${place} among ${peers} nodes`;
-    };
+    if (cluster === undefined) return 'down';
+    const slots = `${formatRanges(rangesOf(this.slotsOf(machine)))}${cluster.moves.isEmpty ? '' : ', some open'}`;
+    const place = cluster.role === 'primary' ? `a primary of [${slots}]` : `a replica of ${cluster.shardPrimaryId}`;
+    return `${place} among ${this.peersOf(machine)} nodes`;
   }
 
   // ── the keys ──────────────────────────────────────────────────────────────
+
+  /** Puts keys into the last slots of the primaries, which move first, and directs the writers there. */
+  heat(primaries: readonly Machine[]): void {
+    const { writers, random } = this;
+    const lastOf = (one: Machine): number[] => this.slotsOf(one).slice(-4 * HOT_SLOTS);
+    const owners = new Map(primaries.flatMap((one) => lastOf(one).map((slot) => [slot, one] as const)));
+    if (owners.size === 0) return;
+    const slots = (writers.hotSlots = random.shuffle([...owners.keys()]).slice(0, HOT_SLOTS));
+    for (let i = 0; i < 60; i++) {
+      const slot = random.pick(slots);
+      this.addKey(owners.get(slot) as Machine, slot);
+    }
+    // One slot needs more than one MIGRATE. A durable primary would not reply at once.
+    for (let i = 0; i < 160 && !this.setting.isDurable; i++) {
+      const key = writers.newModelKey(i < 120 ? slots.at(-1) : undefined);
+      const owner = owners.get(key.slot) as Machine;
+      const [args, judge] = writers.model.begin(key, key.commands[0] ?? 'INCR', writers.nextToken());
+      judge(ask(owner, ['SELECT', String(key.database)], args), owner);
+    }
+  }
 
   /** Writes a new key directly on the owner of its slot. */
   addKey(owner: Machine, slot: number, bytes = 0): void {
@@ -325,6 +346,7 @@ export class World {
   excuseUnreplicated(primary: Machine): void {
     if (this.setting.isDurable) return;
     const [tokens, replicas] = [this.tokensOn(primary), this.replicasOf(primary)];
+    for (const replica of replicas) this.writers.model.excuseUnreplicated(primary, replica);
     const isPromoted = (one: Machine): boolean => one.node?.isReplica === false;
     const watch = (): void => {
       const promoted = replicas.find(isPromoted);
@@ -339,9 +361,9 @@ export class World {
     this.checkOutside();
     this.checkKeys();
     this.checkDefinitions();
-    for (const primary of this.primaries)
-      if (this.clusterOf(primary)?.moves.isEmpty === false)
-        this.sim.violate(PROMISES.verified, `a slot is open on ${primary.name}`);
+    for (const member of this.members)
+      if (this.clusterOf(member)?.moves.isEmpty === false)
+        this.sim.violate(PROMISES.verified, `a slot is open on ${member.name}`);
   }
 
   /** Checks that no key has left the cluster, by eviction or to an unrelated server. */
@@ -380,6 +402,7 @@ export class World {
   checkKeys(): void {
     const { sim, primaries } = this;
     const owners = new Map(primaries.flatMap((one) => this.slotsOf(one).map((slot) => [slot, one] as const)));
+    this.writers.model.audit(owners);
     for (const key of this.writers.keys) {
       const owner = owners.get(key.slot);
       const stray = primaries.find((one) => one !== owner && this.valueOn(one, key) !== null);
@@ -406,7 +429,12 @@ export class World {
         if (!String(reply).startsWith('-')) other.submit(...before, ['DEL', key.name]);
       }
     }
-    return named.length > 0;
+    // The model has given up its keys that have two copies.
+    const others = message.match(/(?<=")\{\S+\}m\d+(?=")/g) ?? [];
+    for (let database = 0; database < this.setting.databases; database++)
+      for (const name of others)
+        for (const one of this.primaries) one.submit(['SELECT', String(database)], ['ASKING'], ['DEL', name]);
+    return named.length + others.length > 0;
   }
 }
 

@@ -1,21 +1,30 @@
 /**
- * The clients of a simulated change, and the model of their keys. Each write appends a token that is used only once, so
- * a key's value shows which writes it has kept.
+ * The clients of a simulated change. Half of their requests append a token that is used only once, so a key's value
+ * shows which writes it has kept. The others use the keys of model.ts.
  */
 import { parseRedirect } from '../../../client/redirect.js';
 import { type Reply, ReplyError } from '../../../resp/reply-reader.js';
 import { SimConnection } from '../../../sim/clients/connection.js';
 import type { Random } from '../../../sim/random.js';
 import type { Endpoint } from '../../../sim/simulation/endpoint.js';
+import type { Machine } from '../../../sim/simulation/machine.js';
 import type { Party } from '../../../sim/simulation/network.js';
 import type { Simulation } from '../../../sim/simulation/simulation.js';
 import { shortestHashTags } from '../../../slots/hash-tags.js';
+import { Model, type ModelKey, TYPES } from './model.js';
 
 export interface Key {
   readonly name: string;
   readonly slot: number;
   readonly database: number;
   readonly acknowledged: string[];
+}
+
+interface Request {
+  readonly args: readonly string[];
+  readonly database: number;
+  judge(reply: Reply | undefined, on: Machine): unknown;
+  next(): void;
 }
 
 const WRITERS = 3;
@@ -30,6 +39,7 @@ export class Writers implements Party {
   readonly aheadMs = 0;
   readonly ends = new Set<Endpoint>();
   readonly keys: Key[] = [];
+  readonly model: Model;
   /** The slots that get most writes. */
   hotSlots: readonly number[] = [0];
   busyUntil = 0;
@@ -46,6 +56,7 @@ export class Writers implements Party {
     private readonly random: Random,
     private readonly databases: number,
   ) {
+    this.model = new Model(sim);
     for (let i = 0; i < WRITERS; i++) this.think(new Map(), random.fork());
   }
 
@@ -57,6 +68,13 @@ export class Writers implements Party {
     const name = `{${this.tags[slot]}}${this.keys.length}`;
     const key = { name, slot, database: this.random.below(this.databases), acknowledged: [] };
     this.keys.push(key);
+    return key;
+  }
+
+  newModelKey(slot = this.random.pick(this.hotSlots)): ModelKey {
+    const [name, database] = [`{${this.tags[slot]}}m${this.tokens++}`, this.random.below(this.databases)];
+    const key = { name, slot, database, commands: this.random.pick(TYPES), items: [], pending: null };
+    this.model.keys.add(key);
     return key;
   }
 
@@ -72,43 +90,56 @@ export class Writers implements Party {
   private think(connections: Map<number, SimConnection>, random: Random): void {
     const { clock } = this.sim;
     clock.after(random.between(0, clock.now < this.busyUntil ? THINK_MS.busy : THINK_MS.idle), () => {
-      if (this.isResting) return this.think(connections, random);
-      const recent = this.keys.slice(-150);
+      const next = (): void => this.think(connections, random);
+      if (this.isResting) return next();
+      if (random.chance(0.5)) {
+        const key = (random.chance(0.95) && this.model.pick(random)) || this.newModelKey();
+        const [args, judge] = this.model.begin(key, random.pick(key.commands), this.nextToken());
+        return this.send(connections, { args, database: key.database, judge, next }, random);
+      }
+      const [recent, token] = [this.keys.slice(-150), this.nextToken()];
       const key = recent.length === 0 || random.chance(0.1) ? this.newKey() : random.pick(recent);
-      this.write(connections, key, random, () => this.think(connections, random));
+      const judge = (reply: Reply | undefined): unknown => typeof reply === 'number' && key.acknowledged.push(token);
+      this.send(connections, { args: ['APPEND', key.name, token], database: key.database, judge, next }, random);
     });
   }
 
   /** Like a client without a slot map, this asks any node first. */
-  private write(connections: Map<number, SimConnection>, key: Key, random: Random, next: () => void): void {
+  private send(
+    connections: Map<number, SimConnection>,
+    { args, database, judge, next }: Request,
+    random: Random,
+  ): void {
     const { sim } = this;
-    const [token, startedAt] = [this.nextToken(), sim.clock.now];
+    const startedAt = sim.clock.now;
     let isOver = false;
-    const end = (error: string | null): void => {
+    let asked = sim.machines[0] as Machine;
+    const end = (reply: Reply | undefined): void => {
       if (isOver) return;
       isOver = true;
-      if (error === null) key.acknowledged.push(token);
+      judge(reply, asked);
       if (startedAt >= this.clearedAt) {
-        if (error !== null) this.errors.push(`APPEND ${key.name}: ${error}`);
+        const error = reply instanceof ReplyError ? reply.text : reply === undefined && 'no reply';
+        if (error) this.errors.push(`${args[0]} ${args[1]}: ${error}`);
         this.longestMs = Math.max(this.longestMs, sim.clock.now - startedAt);
       }
       next();
     };
     const attempt = (port: number, isAsking: boolean, redirects: number): void => {
-      const host = sim.machines.find((machine) => machine.port === port)?.address ?? '';
+      const machine = sim.machines.find((one) => one.port === port);
+      asked = machine ?? asked;
       if (connections.get(port)?.isClosed !== false)
-        connections.set(port, new SimConnection(sim.network, this, host, port, () => {}));
+        connections.set(port, new SimConnection(sim.network, this, machine?.address ?? '', port, () => {}));
       const connection = connections.get(port) as SimConnection;
-      if (this.databases > 1) connection.send(['SELECT', String(key.database)], null, () => {});
+      if (this.databases > 1) connection.send(['SELECT', String(database)], null, () => {});
       if (isAsking) connection.send(['ASKING'], null, () => {});
-      connection.send(['APPEND', key.name, token], null, (reply: Reply) => {
-        if (!(reply instanceof ReplyError)) return end(null);
-        const redirect = parseRedirect(reply.text);
-        if (redirect === null || redirects === MAX_REDIRECTS) end(reply.text);
+      connection.send(args, null, (reply: Reply) => {
+        const redirect = reply instanceof ReplyError ? parseRedirect(reply.text) : null;
+        if (redirect === null || redirects === MAX_REDIRECTS) end(reply);
         else if (!isOver) attempt(redirect.to.port, redirect.kind === 'ASK', redirects + 1);
       });
     };
-    sim.clock.after(TIMEOUT_MS, () => end('no reply'));
+    sim.clock.after(TIMEOUT_MS, () => end(undefined));
     // The first three machines stay in the cluster.
     const entries = sim.machines.slice(0, 3).filter(({ isRunning, isPaused }) => isRunning && !isPaused);
     if (entries.length > 0) attempt(random.pick(entries).port, false, 0);
