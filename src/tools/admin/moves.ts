@@ -84,11 +84,11 @@ export async function checkMove(
 ): Promise<{ protocols: (Protocol | null)[]; preparations: (() => Promise<void>)[] }> {
   const protocols = await Promise.all(transfers.map(chooseProtocol));
   const keyByKey = transfers.filter((_, i) => protocols[i] === null);
-  await checkKeyByKey(survey, keyByKey);
+  await checkKeyByKey(operator, survey, keyByKey);
   for (const transfer of transfers) await requireDatabases(transfer);
   const preparations: (() => Promise<void>)[] = [];
   for (const to of new Set(transfers.map((one) => one.to))) {
-    await requireWritable(to);
+    for (const warning of await requireWritable(to)) operator.progress.note(warning);
     const sources = transfers.filter((one) => one.to === to).map(({ from }) => from);
     preparations.push(await checkDefinitions(operator, sources, to, { isNew: to.line.slots.length === 0 }));
     await requireRoom(to, transfers, operator.allowsEviction ?? false);
@@ -113,10 +113,15 @@ async function requireDatabases({ from, to }: Transfer<ReachableNode>): Promise<
   );
 }
 
-async function checkKeyByKey(survey: Survey, transfers: readonly Transfer<ReachableNode>[]): Promise<void> {
+async function checkKeyByKey(
+  { progress }: Operator,
+  survey: Survey,
+  transfers: readonly Transfer<ReachableNode>[],
+): Promise<void> {
   await requireCommands(transfers.flatMap((transfer) => needsOf(survey, transfer)));
   for (const transfer of transfers)
-    if (!isSameVersion(transfer.from.info, transfer.to.info)) await requireReadableKeys(transfer);
+    if (!isSameVersion(transfer.from.info, transfer.to.info))
+      for (const warning of await requireReadableKeys(transfer)) progress.note(warning);
 }
 
 function needsOf(survey: Survey, { from, to }: Transfer<ReachableNode>): Need[] {
@@ -142,7 +147,7 @@ export async function move(
   const control: ReshardControl = {
     ...controlOf(operator),
     protocols,
-    checkFallback: (transfer) => checkKeyByKey(survey, [transfer]),
+    checkFallback: (transfer) => checkKeyByKey(operator, survey, [transfer]),
     onProgress: (done, total) => operator.onProgress?.(done, total),
   };
   await runTransfers(survey, transfers, control).finally(async () => {

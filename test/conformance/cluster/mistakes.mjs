@@ -154,6 +154,32 @@ const CASES = {
     await scene.expectAllKeys();
   },
 
+  async 'a suspended command loses its lease with its connections'(scene) {
+    const [[a]] = await scene.form([2, 2], { owners: 1, config: KEY_BY_KEY[scene.kind] });
+    await scene.fill(10_000);
+    const rebalance = ['rebalance', a.port, '--weight', `${a.port}=7`];
+    const first = await scene.launchUntilMoving(rebalance, a);
+    for (const node of scene.nodes) await node.call('CLIENT', 'KILL', 'TYPE', 'normal');
+    const second = await scene.launchUntilMoving(rebalance, a);
+    first.tool.kill('SIGCONT');
+    const { code, output } = await first.ended.finally(() => second.tool.kill('SIGCONT'));
+    const other = await second.ended;
+    expect(code === 1 && output.includes('its lease'), output);
+    expect(other.code === 0, other.output);
+    await scene.expectAllKeys();
+  },
+
+  async 'redis-cli needs no permission for the lease'(scene) {
+    const [[a], [b]] = await scene.form([2, 2]);
+    await scene.fill(3000);
+    const rules = '-@all +info +dbsize +cluster +migrate +restore-asking +select'.split(' ');
+    for (const node of scene.nodes) await node.call('ACL', 'SETUSER', 'mover', 'on', '>secret', '~*', ...rules);
+    const plan = ['--cluster-from', a.id, '--cluster-to', b.id, '--cluster-slots', 500, '--cluster-yes'];
+    const login = ['--user', 'mover', '--pass', 'secret'];
+    await scene.succeed(['cli', ...login, '--cluster', 'reshard', `127.0.0.1:${a.port}`, ...plan]);
+    await scene.expectAllKeys();
+  },
+
   async 'a node that was down brings a removed one back'(scene) {
     const [[a, absent], [b], [c], [leaving]] = await scene.form([2, 1, 1, 1], { owners: 3 });
     await scene.fill(100);
