@@ -22,7 +22,8 @@ const READS: Readonly<Record<string, readonly string[]>> = {
   MBbloomCF:   ['CF.DEBUG k', 'CF.SCANDUMP k 1'],
   'CMSk-TYPE': ['CMS.INFO k', `CMS.QUERY k ${MEMBERS.join(' ')}`],
   'TopK-TYPE': ['TOPK.INFO k', 'TOPK.LIST k WITHCOUNT', `TOPK.COUNT k ${MEMBERS.join(' ')}`],
-  'TDIS-TYPE': ['TDIGEST.QUANTILE k 0 0.1 0.3 0.5 0.7 0.9 1', 'TDIGEST.RANK k 9999'],
+  // As in RedisBloom, a read merges the buffered values, so the estimates depend on when each server was read.
+  'TDIS-TYPE': ['TDIGEST.MIN k', 'TDIGEST.MAX k', 'TDIGEST.RANK k 9999'],
   'TSDB-TYPE': ['TS.RANGE k - +', 'TS.GET k LATEST', 'TS.INFO k'],
   trietype0:   ['FT.SUGGET k m WITHSCORES WITHPAYLOADS'],
   none:        [],
