@@ -4,7 +4,7 @@ import { definitionsOf, dumpCommandsOf } from '../../modules/definitions.js';
 import type { Definition } from '../../modules/module.js';
 import { type AuxRecord, decodeAuxRecords } from '../../persistence/module-aux.js';
 import { type Reply, ReplyError } from '../../resp/reply-parser.js';
-import { sleep } from '../net/client-host.js';
+import { runningMsOf, sleep } from '../net/client-host.js';
 import type { Connection } from '../net/connection.js';
 import type { Deployment } from '../net/deployment.js';
 import { errorOf, isTransient, withoutArguments } from '../net/errors.js';
@@ -115,7 +115,7 @@ export async function startTimers(
   { extraMs, buildMs }: TimerOptions,
 ): Promise<void> {
   const seconds = Math.ceil(extraMs / 1000);
-  const deadline = target.host.monotonicMs() + buildMs;
+  const deadline = runningMsOf(target.host) + buildMs;
   let started = 0;
   for (const definition of definitions) {
     const wasThere = await hasIndex(target, definition);
@@ -131,7 +131,7 @@ export async function startTimers(
   }
   for (const definition of definitions)
     while (await isBeingBuilt(target, definition)) {
-      if (target.host.monotonicMs() < deadline) await sleep(target.host, BUILD_POLL_MS);
+      if (runningMsOf(target.host) < deadline) await sleep(target.host, BUILD_POLL_MS);
       else {
         job.report.note(
           `The ${definition.label} is still being built. Its results are incomplete until FT.INFO shows indexing 0.`,

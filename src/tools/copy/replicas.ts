@@ -1,7 +1,7 @@
 /** Chooses replicas from which to read a source, so that its primaries need not save a snapshot or serve a scan. */
 import { type Address, formatAddress } from '../../client/address.js';
 import { type Fields, replicasOf } from '../../client/info.js';
-import { sleep } from '../net/client-host.js';
+import { runningMsOf, sleep } from '../net/client-host.js';
 import type { Connection } from '../net/connection.js';
 import { UserError } from '../user-error.js';
 import type { Deployment } from '../net/deployment.js';
@@ -41,9 +41,9 @@ async function currentReplicaOf(source: Deployment, primary: Address): Promise<A
 }
 
 async function waitFor(link: Connection, isReady: (replication: Fields) => boolean): Promise<boolean> {
-  const deadline = link.host.monotonicMs() + CATCH_UP.atMostMs;
+  const deadline = runningMsOf(link.host) + CATCH_UP.atMostMs;
   while (!isReady(await link.info('replication'))) {
-    if (link.host.monotonicMs() >= deadline) return false;
+    if (runningMsOf(link.host) >= deadline) return false;
     await sleep(link.host, CATCH_UP.everyMs);
   }
   return true;

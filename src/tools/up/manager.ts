@@ -39,6 +39,7 @@ import {
 import { describeRemaining, isDone, isFresh, type Remaining, remainingSteps } from './remaining.js';
 import { counted, firstFew, UserError } from '../user-error.js';
 import { pause, until } from '../wait.js';
+import { runningMs } from '../running-time.js';
 
 export interface ManagedNode {
   readonly name: string;
@@ -246,7 +247,7 @@ async function untilAllAgree(
   const retries = new MeetRetries(nodes);
   const tls = nodes[0]?.connection.tls ?? null;
   const isNew = nodes.every(({ isJoining }) => isJoining);
-  const startedAt = performance.now();
+  const startedAt = runningMs();
   let coveredAt = startedAt;
   for (;;) {
     const { topology, views, unsettled } = await verdictOf(nodes);
@@ -255,7 +256,7 @@ async function untilAllAgree(
     if (gaps.length === 0 && unsettled.length === 0) gaps.push(...(await probeOutsideOwners(topology, tls)));
     const problems = [...gaps.map(describeGap), ...unsettled, ...topology.handshakes.map(describeDispute)];
     if (problems.length === 0) return { topology, problems };
-    const now = performance.now();
+    const now = runningMs();
     if (gaps.length === 0) coveredAt = now;
     if (!isNew && now - coveredAt > GAP_GRACE_MS) return outcomeWith(gaps, topology);
     if (now - startedAt > POLLING.atMostMs) {
@@ -305,7 +306,7 @@ class MeetRetries {
   constructor(private readonly nodes: readonly ManagedNode[]) {}
 
   async resend(disputes: readonly Dispute[]): Promise<void> {
-    const now = performance.now();
+    const now = runningMs();
     const due = disputes.filter((one) => {
       if (one.what !== 'role' && one.what !== 'slots') return false;
       return now - (this.sentAt.get(pairOf(one)) ?? -MEET_RETRY_MS) >= MEET_RETRY_MS;

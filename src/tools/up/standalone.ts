@@ -7,6 +7,7 @@ import { LOCALHOST } from '../../deploy/ports.js';
 import { type Setting, valueIn } from '../../deploy/redis-conf.js';
 import { monitoredPrimaryOf, serversOf } from '../sentinel/local.js';
 import { pause } from '../wait.js';
+import { runningMs } from '../running-time.js';
 
 const POLLING = { everyMs: 15, atMostMs: 60_000 };
 
@@ -75,7 +76,7 @@ const OUTSIDE_GRACE_MS = 3_000;
 
 /** Waits until each replica is connected to its primary. */
 export async function whenReplicating(nodes: readonly ManagedNode[], progress: Progress): Promise<StartOutcome> {
-  const startedAt = performance.now();
+  const startedAt = runningMs();
   for (;;) {
     const servers = await Promise.all(
       nodes.map(async ({ name, port, connection }) => ({
@@ -91,7 +92,7 @@ export async function whenReplicating(nodes: readonly ManagedNode[], progress: P
     const canAdvance = unlinked.some(
       ({ info }) => sources.includes(fieldOf(info, 'master_port')) || fieldOf(info, 'master_sync_in_progress') === '1',
     );
-    if (unlinked.length === 0 || performance.now() - startedAt > (canAdvance ? POLLING.atMostMs : OUTSIDE_GRACE_MS)) {
+    if (unlinked.length === 0 || runningMs() - startedAt > (canAdvance ? POLLING.atMostMs : OUTSIDE_GRACE_MS)) {
       const problems = unlinked.map(
         ({ name, info }) =>
           `${name} has no link to its primary ${fieldOf(info, 'master_host')}:${fieldOf(info, 'master_port')}. See its node.log for the reason.`,
