@@ -10,11 +10,10 @@
  * starts them side by side.
  */
 import { resolve } from 'node:path';
-import { isDeepStrictEqual } from 'node:util';
 import { type ServerCommand, serverCommand } from '../deploy/spawn.js';
 import { QUORUM_DIRECTIVES } from '../client/durability.js';
 import { startCluster, type RunningCluster } from '../tools/up/cluster.js';
-import { ClusterDirectory } from '../tools/up/cluster-directory.js';
+import { type ClusterDescription, ClusterDirectory } from '../tools/up/cluster-directory.js';
 import { recordHomePort } from '../tools/up/home-ports.js';
 import { describeTakenPort } from '../tools/up/port-owner.js';
 import type { Progress } from '../tools/up/manager.js';
@@ -52,6 +51,7 @@ import { printLocalStatus } from './status.js';
 import type { Terminal } from './terminal.js';
 import { completeChange } from '../tools/up/pending-change.js';
 import { printCluster } from './cluster/start-report.js';
+import { fillIfNew, seedRecordOf } from './deployment/seed.js';
 
 const OPTIONS = {
   ...DEPLOYMENT_OPTIONS,
@@ -266,7 +266,7 @@ async function start(
 
 async function startNodes(job: Claimed, progress: Progress, signal: AbortSignal, root: string): Promise<Started> {
   const startedAt = performance.now();
-  const { options, applied, dir, layout } = job;
+  const { options, dir, layout } = job;
   const { isCopy } = dir;
   await stopLocalProxy(dir); // a proxy that has outlived the nodes has their former ports and password
   const rest = await planRest(options, dir);
@@ -286,17 +286,22 @@ async function startNodes(job: Claimed, progress: Progress, signal: AbortSignal,
   const { firstSettings } = rest;
   const cluster = await startCluster(
     dir,
-    { ...options, ...layout, applied, settings, firstSettings, server: serverOf(root) },
+    { ...options, ...layout, record: recordOf(job), settings, firstSettings, server: serverOf(root) },
     own,
     signal,
   );
   return { ...job, cluster, rest, isCopy, tookMs: performance.now() - startedAt };
 }
 
-/** Prints the nodes, and starts the proxy. */
+function recordOf(job: Job): Pick<ClusterDescription, 'applied' | 'seed'> {
+  return { ...(job.applied && { applied: job.applied }), seed: seedRecordOf(job) };
+}
+
+/** Prints the nodes, loads the seed and starts the proxy. */
 async function finishStart(job: Started, terminal: Terminal, root: string): Promise<void> {
   const { options, dir, cluster, rest } = job;
   printCluster(cluster, labelOf(job), job.tookMs, terminal, currentShell(root).cwd);
+  await fillIfNew(job, terminal, root);
   saveRest(dir, rest.endpoint);
   recordHomePort(dir, 'rest', rest.homePort);
   await applyProxyOptions(dir, options, terminal, root);
@@ -345,15 +350,16 @@ async function clearOrphans(clusterDir: ClusterDirectory, progress: Progress): P
 }
 
 async function reportAlreadyRunning(
-  { options, applied, dir, restarted, ownerPid }: Running,
+  job: Running,
   hasOtherWork: boolean,
   terminal: Terminal,
   root: string,
 ): Promise<number> {
+  const { options, dir, restarted, ownerPid } = job;
   await applyProxyOptions(dir, { ...options, detach: true }, terminal, root);
   const description = dir.describe();
-  if (description && applied && !isDeepStrictEqual(applied, description.applied))
-    dir.record({ ...description, applied });
+  const updated = description && { ...description, ...recordOf(job) };
+  if (updated && JSON.stringify(updated) !== JSON.stringify(description)) dir.record(updated);
   if (restarted.length > 0 || hasOtherWork) return printLocalStatus(dir, terminal, root);
   const down = formatCommand(currentShell(root), 'down', dir.path);
   const foreground = ownerPid === null ? '' : ` (in the foreground, pid ${ownerPid})`;

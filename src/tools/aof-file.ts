@@ -166,7 +166,7 @@ export function removeCopyIds(path: string): string[] {
   });
 }
 
-function headOf(path: string): Buffer {
+export function headOf(path: string): Buffer {
   return withFile(path, () => {
     const file = openSync(path, 'r');
     const head = Buffer.alloc(HEAD_BYTES);

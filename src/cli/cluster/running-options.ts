@@ -57,6 +57,7 @@ const RULES: { readonly [Name in OptionName]: Rule<DeploymentOptions[Name]> } = 
   proxyPort:   'applied',
   noProxy:     'applied',
   durability:  'applied', // `up` has compared it with the directory
+  seed:        'applied',
   conf:        'applied', // see `unmetOptions`
 };
 

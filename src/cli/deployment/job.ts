@@ -19,6 +19,7 @@ import {
 import type { Layout } from '../../tools/up/port-plan.js';
 import { UserError } from '../../tools/user-error.js';
 import { checkRestOptions } from '../cluster/local-rest.js';
+import { checkSeed } from './options.js';
 import { directoryOf } from '../servers.js';
 import type { UpOptions } from '../up.js';
 import { type Edits, editsIn, specOfTable } from './edits.js';
@@ -67,6 +68,7 @@ export function jobOf(
   if (options.like === null && !options.resets.includes('managed-service')) checkProxy(options, dir);
   checkDurability(options, dir);
   checkRestOptions(options, dir);
+  checkSeed(options);
   // The first table gets a default port that several want, whichever starts sooner.
   const defaults = earlier
     .filter(({ options }) => (options.port ?? options.ports) === null && dir.describe() === null)

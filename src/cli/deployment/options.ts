@@ -1,4 +1,5 @@
 /** The options that describe a deployment. `up`, `exec` and the tables of sextet.toml all take them. */
+import { existsSync } from 'node:fs';
 import { DEFAULT_PORTS } from '../../deploy/defaults.js';
 import { MAX_NODES } from '../../deploy/spec.js';
 import { portsFrom } from '../../deploy/ports.js';
@@ -50,6 +51,7 @@ export const DEPLOYMENT_OPTIONS = {
     conf: stringOption('--conf <file>', 'a redis.conf for all nodes'),
     settings: CONFIG_OPTION,
     durability: DURABILITY_OPTION,
+    seed: stringOption('--seed <path>', 'fill new servers from a file of commands, an RDB file or a backup'),
   }),
   ...inGroup('Endpoints and networks', {
     ...PROXY_OPTIONS,
@@ -79,4 +81,8 @@ function parsePorts(values: readonly string[]): number[] | null {
   const repeated = ports.find((port, i) => ports.indexOf(port) !== i);
   if (repeated !== undefined) throw new UsageError(`--ports has ${repeated} twice`);
   return ports;
+}
+
+export function checkSeed({ seed }: Pick<DeploymentOptions, 'seed'>): void {
+  if (seed !== null && !existsSync(seed)) throw new UsageError(`--seed names ${seed}, which does not exist`);
 }

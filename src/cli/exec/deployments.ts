@@ -15,6 +15,9 @@ import { type Listener, logFileOf, logListener } from './log.js';
 import type { Plan } from './plans.js';
 import { isPortInUse } from '../../deploy/ports.js';
 import { defaultDirectives } from '../../deploy/defaults.js';
+import type { EmbeddedServer } from '../../embed/in-process/server.js';
+import { loadWithMeter } from '../deployment/seed.js';
+import { tlsOf } from '../../tools/tls/secure.js';
 
 /** Returns a deployment for each plan, and then the replicas of standalone servers. If one fails, closes all. */
 export async function startDeployments(
@@ -35,7 +38,8 @@ export async function startDeployments(
       const logFile = logFileOf(plan.settings);
       const onLog = listeners.get(logFile) ?? logListener(logFile, { printError }, plan.explore);
       listeners.set(logFile, onLog);
-      return start(sextet, plan, withWarmUp({ ...commonOptions(plan, logFile), onLog }), replicas);
+      const seed = plan.seed !== null && { seed: (target: Deployment) => fill(target, plan, terminal, root) };
+      return start(sextet, plan, withWarmUp({ ...commonOptions(plan, logFile), ...seed, onLog }), replicas);
     }),
   );
   const failed = results.findIndex(({ status }) => status === 'rejected');
@@ -49,6 +53,18 @@ export async function startDeployments(
   throw error instanceof sextet.SextetError ? startFailure(plans[failed]!, error.message) : error;
 }
 
+async function fill(target: Deployment, plan: Plan, terminal: Terminal, root: string): Promise<void> {
+  const server = 'nodes' in target ? target.nodes[0]! : 'sentinels' in target ? target.primary : target;
+  // The server runs in this process, so there is no other party to verify.
+  const { cert = null, key = null } = plan.tlsFiles ?? {};
+  const tls = server.tls ? tlsOf({ cacert: null, cert, key, insecure: true }) : null;
+  const credentials = { user: null, password: server.password ?? null, tls };
+  const location = { addresses: [{ host: server.host, port: server.port }], credentials, sentinel: null };
+  await loadWithMeter(plan.seed, location, false, terminal, root);
+  // The check is for the commands of the application.
+  (server as EmbeddedServer).findings?.takeReport();
+}
+
 function startFailure({ name, origins }: Plan, message: string): UserError {
   const isInUse = isPortInUse(message);
   const advice = isInUse ? '\nIf "sextet up" has the port, run "sextet down". "exec --port 0" takes free ports.' : '';
@@ -58,7 +74,7 @@ function startFailure({ name, origins }: Plan, message: string): UserError {
 async function start(
   sextet: typeof api,
   plan: Plan,
-  common: api.CommonOptions,
+  common: api.CommonOptions & { readonly seed?: (target: Deployment) => Promise<void> },
   replicas: api.Server[],
 ): Promise<Deployment> {
   const { kind, shape, namedPorts } = plan;
@@ -82,7 +98,7 @@ async function start(
   };
   const primary = await sextet.startServer({ ...common, port: ports?.[0] ?? 0, rest, checkCluster });
   try {
-    const { rdb: _, ...empty } = common;
+    const { rdb: _, seed: __, ...empty } = common;
     for (let i = 1; i < shape.nodes; i++) {
       const replicaof = `${HOST} ${primary.port}`;
       const replica = await sextet.startServer({

@@ -10,6 +10,7 @@ import { UsageError } from '../subcommand.js';
 import type { Terminal } from '../terminal.js';
 import type { ExecOptions } from './options.js';
 import { profileSettings } from '../../deploy/conf.js';
+import { checkSeed } from '../deployment/options.js';
 
 type Options = ExecOptions & { readonly tlsFiles?: TlsFiles; readonly origins: Origins };
 
@@ -65,6 +66,8 @@ const NO_CLUSTER = {
 function planOf(name: string | null, kind: Kind, options: Options): Plan {
   const spec = resolveSpec(options, kind);
   const { shape } = spec;
+  checkSeed(spec);
+  if (spec.seed !== null && spec.rdb !== null) throw new UsageError('use only one of --seed and --rdb');
   const hasProxy = kind === 'cluster' && (wantsProxy(spec) || wantsRest(spec));
   const refuse = (what: string): never => {
     throw new UsageError(`${what} works only with "sextet up"`);

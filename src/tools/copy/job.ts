@@ -131,6 +131,8 @@ export interface Job {
   readonly aofUntil?: number;
   /** Empties the target with FLUSHALL, after everything has been checked. */
   readonly flushesTarget?: boolean;
+  /** With `flushesTarget`, also deletes the target's function libraries. */
+  readonly flushesFunctions?: boolean;
   /** True if commands are passed on as in redis-shake, instead of values. */
   readonly passesCommands?: boolean;
   /** A value with a larger payload is built with commands, if its type allows that. */

@@ -60,7 +60,7 @@ export class Transfer {
   begin(): Promise<TargetGuard | null> {
     const { target, job } = this;
     const prepare = async (): Promise<TargetGuard> => {
-      if (job.flushesTarget) await flush(target);
+      if (job.flushesTarget) await flush(target, job.flushesFunctions);
       return TargetGuard.start(target, job);
     };
     return (this.guard ??= job.isDryRun ? Promise.resolve(null) : prepare());
@@ -274,8 +274,9 @@ export async function openReplicaLinks(
   return null;
 }
 
-export async function flush(target: Deployment): Promise<void> {
+export async function flush(target: Deployment, withFunctions = false): Promise<void> {
   await target.onPrimaries((link) => link.call('FLUSHALL'));
+  if (withFunctions) await target.onPrimaries((link) => link.call('FUNCTION', 'FLUSH'));
 }
 
 /** Reads an RDB file to its end, so that damage is found before anything is written. Returns its number of keys. */

@@ -77,6 +77,7 @@ export interface ClusterDescription {
   /** The user's redis.conf at the last start. */
   readonly conf?: ConfRecord;
   readonly applied?: Applied;
+  readonly seed?: SeedRecord | undefined;
   /** The keys that sextet.toml had at the last `up` of 0.9.0. Later releases write `applied` instead. */
   readonly fileKeys?: readonly string[];
   /** The ports to which the next start returns, by the name of a member, `proxy` or `rest` (home-ports.ts). */
@@ -87,6 +88,13 @@ export interface ClusterDescription {
   readonly joining?: readonly string[];
   /** The `pathHash` of each place in which nodes were started. Releases up to 0.3.0 did not write this field. */
   readonly pathHashes?: readonly string[];
+}
+
+export interface SeedRecord {
+  /** Relative to the data directory. */
+  readonly path: string;
+  /** True until the first start has loaded it. */
+  readonly isDue?: boolean;
 }
 
 /** The value of each key of sextet.toml, or a hash in place of a secret. */
@@ -503,6 +511,7 @@ function hashOf(path: string): string {
 function isDescription(value: unknown): value is ClusterDescription {
   if (typeof value !== 'object' || value === null) return false;
   if (!('replicas' in value) || !Number.isInteger(value.replicas)) return false;
+  if ('seed' in value && typeof (value.seed as Partial<SeedRecord> | null)?.path !== 'string') return false;
   if ('applied' in value && !isApplied(value.applied as Partial<Applied> | null)) return false;
   if ('homePorts' in value && !(value.homePorts && Object.values(value.homePorts).every(Number.isInteger)))
     return false;

@@ -8,7 +8,7 @@
 import { LOG_TAIL_LINES, type ServerCommand } from '../../deploy/spawn.js';
 import { isPortFree } from '../../server/net/port-probe.js';
 import type { Login } from '../net/connection.js';
-import type { Applied, ClusterDirectory, ClusterDescription, Member } from './cluster-directory.js';
+import type { ClusterDirectory, ClusterDescription, Member } from './cluster-directory.js';
 import { StartupError, type NodeProcess, PortInUseError, whenReady } from './launch.js';
 import { exposedHosts } from '../../deploy/exposure.js';
 import { formCluster, type ManagedNode, type Progress, type StartOutcome } from './manager.js';
@@ -33,7 +33,8 @@ import { type Origins, type UserSettings, userSettingsOf, withOrigin } from './u
 import { until } from '../wait.js';
 
 export interface StartOptions extends Layout, PortOptions, UserSettings {
-  readonly applied?: Applied | undefined;
+  /** Further fields for cluster.json. */
+  readonly record?: Pick<ClusterDescription, 'applied' | 'seed'>;
   /** Further directives for the first node. */
   readonly firstSettings?: readonly Setting[];
   /** Enables TLS, with certificates generated in the data directory. */
@@ -118,8 +119,7 @@ async function tryStartCluster(
     origins = user.origins;
     let description = await reservePorts(dir, options, options, refused, claims, progress);
     const { conf: _, ...rest } = description;
-    const { applied } = options;
-    description = { ...rest, ...(user.record && { conf: user.record }), ...(applied && { applied }) };
+    description = { ...rest, ...(user.record && { conf: user.record }), ...options.record };
     if (refused.length === 0) for (const text of user.notes) progress.note(text);
     undo = dir.checkpoint(description.members);
     const settings = [...(await prepareTls(dir, previous, options, user.settings, progress)), ...user.settings];

@@ -1,0 +1,77 @@
+/** `sextet reset`: returns running deployments to the keys, functions and roles of their first start. */
+import { relative, resolve } from 'node:path';
+import { serverCommand } from '../deploy/spawn.js';
+import { promote } from '../tools/admin/changes.js';
+import { startStopped } from '../tools/admin/local-members.js';
+import { type LocalTarget, openServer, withSurvey } from '../tools/admin/survey.js';
+import { displacedPrimaries, promoteThroughSentinels } from '../tools/running/first-roles.js';
+import { sentinelsOf } from '../tools/sentinel/local.js';
+import { ClusterDirectory } from '../tools/up/cluster-directory.js';
+import { UserError } from '../tools/user-error.js';
+import { withOperator } from './admin/operator.js';
+import { refuseStopped } from './admin/target.js';
+import { DIR_OPTION, NO_COLOR_OPTION } from './common-options.js';
+import { labelOf } from './deployment/job.js';
+import { fill } from './deployment/seed.js';
+import { deploymentsOf, noDeploymentArgs } from './deployment/selection.js';
+import { NO_SETTINGS, type Server } from './endpoints.js';
+import { directoryOf, endpointOf, execServers, localTarget } from './servers.js';
+import type { ParsedOptions, Subcommand } from './subcommand.js';
+import type { Terminal } from './terminal.js';
+
+const OPTIONS = { dir: DIR_OPTION, noColor: NO_COLOR_OPTION };
+
+export const resetCommand: Subcommand<typeof OPTIONS> = {
+  name: 'reset',
+  args: '[deployment...]',
+  checkArgs: noDeploymentArgs,
+  summary: 'return to the seed data and the first roles',
+  description:
+    'Replace all keys and functions of a running deployment with those of its seed, and give each shard its first ' +
+    'primary again. Without a seed, delete them. The nodes keep their ports.',
+  options: OPTIONS,
+  examples: ['reset', 'reset cache', 'reset --dir my-data'],
+  run: runReset,
+};
+
+async function runReset(options: ParsedOptions<typeof OPTIONS>, terminal: Terminal, root: string): Promise<number> {
+  const inherited = execServers({ ...NO_SETTINGS, url: null, host: null, port: null, ...options });
+  for (const server of inherited) await restoreInExec(server);
+  if (inherited.length > 0) return 0;
+  const targets = [];
+  for (const { name, options: own } of deploymentsOf(options)) {
+    const dir = name === null ? directoryOf(own) : new ClusterDirectory(own.dir);
+    dir.refuseIfDevelopment();
+    const target = await localTarget(dir, root);
+    await refuseStopped(target, root);
+    targets.push({ ...target, label: labelOf({ name }) });
+  }
+  for (const { dir, description, label } of targets) {
+    await terminal.withProgress((progress) => startStopped(dir, serverCommand(root, process.env), progress));
+    const path = description.seed ? relative('.', resolve(dir.path, description.seed.path)) : null;
+    const loaded = await fill(dir, path, true, terminal, root);
+    for (const name of await restoreRoles({ dir, description }, terminal))
+      terminal.print(`${label}${name} is a primary again.`);
+    terminal.print(label + (path === null ? 'Deleted all keys and functions.' : `Reset to ${loaded} from ${path}.`));
+  }
+  return 0;
+}
+
+async function restoreInExec(server: Server): Promise<void> {
+  const opened = await openServer(await endpointOf(server));
+  if (typeof opened === 'string') throw new UserError(opened);
+  await opened.connection.call('SEXTET', 'RESTORE').finally(() => opened.connection.close());
+}
+
+/** Returns the names of the promoted nodes. */
+async function restoreRoles(target: LocalTarget, terminal: Terminal): Promise<string[]> {
+  const names = await withSurvey(target, (survey) =>
+    displacedPrimaries(survey, target).map(({ member }) => member.name),
+  );
+  for (const name of names) {
+    if (sentinelsOf(target.description).length > 0)
+      await terminal.withProgress((progress) => promoteThroughSentinels(target, name, progress));
+    else await withOperator(target, terminal, (operator) => promote(operator, name, 'coordinated'));
+  }
+  return names;
+}
