@@ -6,6 +6,7 @@
  */
 import { Command, CommanderError, Option, type ParseOptionsResult } from 'commander';
 import { DeploymentFile } from './deployment/file.js';
+import type { Project } from './deployment/project.js';
 import { isNameAt, select } from './deployment/selection.js';
 import {
   type Arguments,
@@ -23,11 +24,11 @@ export type Invocation =
   | { readonly kind: 'help'; readonly text: string }
   | { readonly kind: 'version' };
 
-/** Parses the arguments after `sextet`. Throws a UsageError if they are invalid. `readFile` returns sextet.toml. */
+/** Parses the arguments after `sextet`. Throws a UsageError if they are invalid. */
 export function parseCommandLine(
   args: readonly string[],
   env: NodeJS.ProcessEnv,
-  readFile: () => string | null = () => null,
+  findProject: (command: Subcommand) => Project | null = () => null,
 ): Invocation {
   const [first = '--help', ...rest] = args;
   if (first === '--version' || first === '-v') return { kind: 'version' };
@@ -40,18 +41,20 @@ export function parseCommandLine(
     const suggestion = suggestCommand(first, [...SUBCOMMANDS.map(({ name }) => name), 'help']);
     throw new UsageError(`unknown command '${withoutValue(first)}'${suggestion}`);
   }
-  const file = 'dir' in command.options ? parseFile(readFile()) : null;
+  const project = 'dir' in command.options ? findProject(command) : null;
+  const file = project && parseFile(project);
   const line = readArguments(command, rest, file instanceof DeploymentFile ? file.names : null);
   const plain = optionsOf(command.options, line, env);
   if (line.flags.has('--help')) return { kind: 'help', text: commandHelp(command) };
   // Without the file's names, the arguments cannot be checked.
   if (!(file instanceof UsageError)) command.checkArgs?.(line.args);
-  return { kind: 'run', command, options: file === null ? plain : select(command, file, line, env) };
+  if (project === null) return { kind: 'run', command, options: plain };
+  return { kind: 'run', command, options: select(command, project.folder, file, line, env) };
 }
 
-function parseFile(text: string | null): DeploymentFile | UsageError | null {
+function parseFile({ text, folder }: Project): DeploymentFile | UsageError | null {
   try {
-    return text === null ? null : new DeploymentFile(text);
+    return text === null ? null : new DeploymentFile(text, folder);
   } catch (error) {
     if (error instanceof UsageError) return error;
     throw error;

@@ -5,8 +5,11 @@ import { clientArguments } from './client/cli.js';
 import { isClientShim } from './client/program.js';
 import { currentShell, program } from './cluster/shell-command.js';
 import { findSubcommand, parseCommandLine } from './command-line.js';
-import { readDeploymentFile } from './deployment/file.js';
+import { findProject, type Project } from './deployment/project.js';
+import { isStart } from './deployment/selection.js';
 import { runProgram } from './run-program.js';
+import type { Subcommand } from './subcommand.js';
+import type { Terminal } from './terminal.js';
 
 export { DevClient } from '../embed/dev/client.js';
 export { findDevDirectory } from '../embed/dev/location.js';
@@ -31,9 +34,23 @@ export function main(root: string): Promise<void> {
   };
   return runProgram(call, async (terminal) => {
     const words = isClient ? ['cli', ...clientArguments(args.slice(1))] : args;
-    const invocation = parseCommandLine(words, process.env, isShim ? undefined : readDeploymentFile);
+    const invocation = parseCommandLine(words, process.env, (command) =>
+      isShim ? null : projectFor(command, terminal),
+    );
     if (invocation.kind === 'run') return invocation.command.run(invocation.options, terminal, root);
     terminal.print(invocation.kind === 'help' ? invocation.text : `sextet ${SEXTET_VERSION}`);
     return 0;
   });
+}
+
+function projectFor(command: Subcommand, terminal: Terminal): Project | null {
+  let from: string;
+  try {
+    from = process.cwd();
+  } catch {
+    return null; // the directory was deleted, which does not matter to a command with an address
+  }
+  const project = findProject(from, { isStart: isStart(command) });
+  if (project.foreign) terminal.printError(`sextet: Ignoring ${project.foreign}, which belongs to another user.`);
+  return project;
 }

@@ -38,6 +38,7 @@ import {
   serverAt,
 } from './endpoints.js';
 import { FILE_NAME } from './deployment/file.js';
+import { projectOf } from './deployment/project.js';
 import { onlyDirectoryOf, selectionOf, straysOf } from './deployment/selection.js';
 import { GIVEN } from './subcommand.js';
 import type { Terminal } from './terminal.js';
@@ -77,15 +78,20 @@ export async function resolveServer(
 export function directoryOf(options: DirOptions, prefersCluster = false): ClusterDirectory {
   const selection = selectionOf(options);
   if (selection !== undefined) return onlyDirectoryOf(selection, prefersCluster);
-  const development = new ClusterDirectory(findDevDirectory());
+  const development = developmentDirOf(options);
   const isMeant = hasDefaultDir(options)
-    ? !existsSync(DEFAULT_DIR) && !existsSync(join(development.path, '..', DEFAULT_DIR))
+    ? !existsSync(options.dir) && !existsSync(join(development.path, '..', DEFAULT_DIR))
     : options.dir === DEFAULT_DEV_DIR;
   return isMeant && development.isDevelopment ? development : new ClusterDirectory(options.dir);
 }
 
+function developmentDirOf(options: DirOptions): ClusterDirectory {
+  const own = new ClusterDirectory(join(projectOf(options) ?? '.', DEFAULT_DEV_DIR));
+  return own.isDevelopment ? own : new ClusterDirectory(findDevDirectory());
+}
+
 function hasDefaultDir(options: DirOptions): boolean {
-  return !options[GIVEN].has('dir') && options.dir === DEFAULT_DIR;
+  return !options[GIVEN].has('dir') && (projectOf(options) !== undefined || options.dir === DEFAULT_DIR);
 }
 
 /** Returns the development directory if a subcommand that is given `named` uses it, otherwise null. */
@@ -108,7 +114,7 @@ export function refuseDevelopment(named: Server | null, options: ServerOptions, 
 /** In a project with both directories, names the one that the subcommand does not use. */
 export function mentionDevelopment(command: string, options: DirOptions, terminal: Terminal, root: string): void {
   if (!hasDefaultDir(options) || selectionOf(options) || directoryOf(options).isDevelopment) return;
-  const { isDevelopment, path } = new ClusterDirectory(findDevDirectory());
+  const { isDevelopment, path } = developmentDirOf(options);
   if (isDevelopment)
     terminal.printError(`For the development server, run "${formatCommand(currentShell(root), command, path)}".`);
 }

@@ -9,7 +9,7 @@ import { splitLine } from './command-lines.js';
 
 function parse(line: string, file: string | null = null) {
   const { args, env } = splitLine(line);
-  return parseCommandLine(args, env, () => file).options;
+  return parseCommandLine(args, env, () => ({ folder: process.cwd(), text: file })).options;
 }
 
 const optionsByName = (line: string, file: string) =>

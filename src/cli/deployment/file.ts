@@ -2,11 +2,9 @@
  * Reads sextet.toml. A key is an option without its dashes, and its value becomes the text that the option would have
  * on the command line. The options' own parsers then check it.
  */
+import { join, relative } from 'node:path';
 import { parse, TomlError } from '../../tools/toml.js';
 import { nearest } from '../../embed/names.js';
-import { mayRead } from '../../server/permissions.js';
-import { isMissing } from '../../tools/durable-files.js';
-import { readTextFile } from '../../tools/user-error.js';
 import { DIR_OPTION } from '../common-options.js';
 import { isAddress } from '../endpoints.js';
 import { flagOf, type OptionSpec, UsageError } from '../subcommand.js';
@@ -26,25 +24,25 @@ const VARIABLE = /\$\{[A-Z_][A-Z\d_]*(:?[-?][^}]*)?\}/;
 /** A name is also a directory and an argument, where it must differ from a node's name. */
 const NAME = /^(?!(node|sentinel)-\d+$)[a-z][\w-]*$/i;
 
-/** Returns the text of the file in the working directory, or null if there is none. */
-export function readDeploymentFile(): string | null {
-  if (!mayRead(FILE_NAME) || isMissing(FILE_NAME)) return null;
-  return readTextFile(FILE_NAME);
-}
-
 export class DeploymentFile {
   readonly names: readonly string[];
   private readonly root: Table;
+  /** The path from the working directory. */
+  private readonly path: string;
 
   /** Checks only the syntax and the names, so that a wrong value does not keep a deployment from being stopped. */
-  constructor(private readonly text: string) {
+  constructor(
+    private readonly text: string,
+    readonly folder: string,
+  ) {
+    this.path = relative('.', join(folder, FILE_NAME));
     const root = parseToml(text);
     // The library's message goes on with the lines around the error, which may have a password.
-    if (root instanceof TomlError) throw new UsageError(`${FILE_NAME}:${root.line}: ${root.message.split('\n')[0]}`);
+    if (root instanceof TomlError) throw new UsageError(`${this.path}:${root.line}: ${root.message.split('\n')[0]}`);
     this.root = root;
     this.names = Object.keys(root).filter((key) => key !== 'config' && isTable(root[key]));
     if (this.names.length === 0)
-      throw new UsageError(`${FILE_NAME} has no deployment. Put its options below a line such as [cluster]`);
+      throw new UsageError(`${this.path} has no deployment. Put its options below a line such as [cluster]`);
     const invalid = this.names.find((name) => !NAME.test(name) || isAddress(name));
     if (invalid !== undefined) {
       const rule = 'a name starts with a letter, has only letters, digits, - and _, and is not a node or an address';
@@ -102,7 +100,7 @@ export class DeploymentFile {
       const start = parseToml(`${lines.slice(0, count).join('\n')}\n`);
       return !(start instanceof TomlError || has(start, path));
     });
-    return new UsageError(`${FILE_NAME}:${line + 1}: ${message}`);
+    return new UsageError(`${this.path}:${line + 1}: ${message}`);
   }
 }
 

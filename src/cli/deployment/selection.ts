@@ -4,16 +4,17 @@
  *    a flag ─▶ the deployment's table ─▶ the top of the file ─▶ an environment variable ─▶ the default
  */
 import { existsSync, readdirSync } from 'node:fs';
-import { basename, join, resolve } from 'node:path';
+import { basename, isAbsolute, join, relative, resolve } from 'node:path';
 import { kindOf, resolveSpec } from '../../deploy/spec.js';
 import { KINDS } from '../../deploy/defaults.js';
 import { refusedDirective } from '../../embed/directive-check.js';
 import { isCommandName, nearest } from '../../embed/names.js';
 import { isDirectory } from '../../tools/durable-files.js';
 import { canonical } from '../../tools/running/directory-claim.js';
+import { serversOf } from '../../tools/sentinel/local.js';
 import { ClusterDirectory } from '../../tools/up/cluster-directory.js';
 import { portsFrom, withBusPorts } from '../../deploy/ports.js';
-import { UserError } from '../../tools/user-error.js';
+import { orNull, UserError } from '../../tools/user-error.js';
 import { DEFAULT_DIR } from '../common-options.js';
 import {
   type Arguments,
@@ -29,8 +30,10 @@ import {
 } from '../subcommand.js';
 import { type DeploymentFile, FILE_NAME } from './file.js';
 import { DEPLOYMENT_OPTIONS, type DeploymentOptions } from './options.js';
-import { withUsualPrimaries } from './edits.js';
+import { specOfTable, withUsualPrimaries } from './edits.js';
 import { ALTERNATIVES, keyOf } from './keys.js';
+import { withPaths } from './paths.js';
+import { PROJECT } from './project.js';
 
 /** The key of the `Selection` in a command's options. It is absent if the command does not use the file. */
 export const SELECTION = Symbol('selection');
@@ -66,9 +69,13 @@ export interface Deployment<Options> {
 
 /** Where the options of a deployment of sextet.toml come from. */
 export interface Source<Options> {
-  /** Returns the keys of the table and of the top of the file. Throws if one is invalid. */
+  /** The folder of the file. */
+  readonly folder: string;
+  /** Returns the keys of the table and of the top of the file, with paths as written. Throws if one is invalid. */
   table(): Flags;
-  /** The deployment options of the command line and the environment. */
+  /** Returns a table whose paths are valid in the working directory. */
+  resolved(table: Flags): Flags;
+  /** The deployment options of the command line and the environment. Their paths start at the file too. */
   readonly flags: Flags;
   /** Returns the options that the command would have with another table. */
   optionsWith(table: Flags): Options;
@@ -161,13 +168,16 @@ function possibleNamesIn({ name, passesThrough }: Subcommand, { args }: Argument
 /** Returns the options of the command line with their `Selection`. `file` is an error if the file is invalid. */
 export function select<Table extends OptionTable>(
   command: Subcommand<Table>,
-  file: DeploymentFile | UsageError,
+  folder: string,
+  file: DeploymentFile | UsageError | null,
   line: Arguments,
   env: NodeJS.ProcessEnv,
 ): ParsedOptions<Table> {
-  const options = optionsOf(command.options, line, env);
   const given = line.flags.get('--dir')?.at(-1);
-  const inherited = env.SEXTET_DIR || DEFAULT_DIR;
+  const inherited = env.SEXTET_DIR || pathFrom(folder, DEFAULT_DIR);
+  const isDefault = given === undefined && !env.SEXTET_DIR && command.name !== 'exec';
+  const options = { ...optionsOf(command.options, line, env), ...(isDefault && { dir: inherited, [PROJECT]: folder }) };
+  if (file === null) return options;
   if (command.name === 'exec' && given !== undefined) {
     if (line.names.length === 0) return options;
     throw new UsageError('--dir selects a development server, and cannot be combined with a deployment');
@@ -190,7 +200,12 @@ export function select<Table extends OptionTable>(
   return withDir(selected, dirOf(names[0] ?? ''));
 }
 
-function isStart({ options }: Subcommand): boolean {
+/** Returns a path that starts at `folder` as one that is valid in the working directory. */
+function pathFrom(folder: string, path: string): string {
+  return isAbsolute(path) || folder === process.cwd() ? path : resolve(folder, path);
+}
+
+export function isStart({ options }: Subcommand): boolean {
   return 'conf' in options;
 }
 
@@ -205,7 +220,7 @@ function namesIn(command: Subcommand, file: DeploymentFile, { names, args: [firs
 function placesOf(file: DeploymentFile, names: readonly string[], given: string | undefined, inherited: string) {
   const dirIn = (name: string | null): string | undefined => {
     const value = file.valueOf(name, 'dir');
-    return typeof value === 'string' ? value : undefined;
+    return typeof value === 'string' ? pathFrom(file.folder, value) : undefined;
   };
   const parent = dirIn(null) ?? inherited;
   const homeOf = (name: string): string => dirIn(name) ?? join(parent, name);
@@ -233,8 +248,12 @@ function deploymentsIn<Table extends OptionTable>(
     const table = (): Flags => override(file.flagsOf(null), file.flagsOf(name));
     const inFile: Flags = isStart(command) ? table() : new Map();
     const given = selected.includes(name) ? line.flags : new Map();
+    const sharesFiles = (): boolean => command.name === 'exec' || isOneServer(override(table(), given), dirOf(name));
+    const resolved = (stated: Flags): Flags => withPaths(stated, (path) => pathFrom(file.folder, path), sharesFiles);
+    const fromFile = (path: string): string => (file.folder === process.cwd() ? path : relative(file.folder, path));
+    const recorded = withPaths(deploymentFlagsOf(given, inFile, env), fromFile, sharesFiles);
     const optionsWith = (stated: Flags): ParsedOptions<Table> => {
-      const flags = override(stated, given);
+      const flags = override(resolved(stated), given);
       if (command.name === 'exec') flags.delete('--dir');
       else flags.set('--dir', [dirOf(name)]);
       const complete = stated.has('--replicas') ? withUsualPrimaries(flags, env) : flags;
@@ -243,7 +262,7 @@ function deploymentsIn<Table extends OptionTable>(
     const says = (key: string): boolean => (file.valueOf(name, key) ?? file.valueOf(null, key)) === true;
     return {
       name,
-      source: { table, flags: deploymentFlagsOf(given, inFile, env), optionsWith },
+      source: { folder: file.folder, table, resolved, flags: recorded, optionsWith },
       optionsFromFile: [...inFile.keys()].filter((flag) => !line.flags.has(flag)),
       options: optionsWith(inFile),
       isCluster: !says('standalone') && !says('sentinel'),
@@ -256,6 +275,16 @@ function deploymentsIn<Table extends OptionTable>(
   return all
     .map((deployment, i) => ({ ...deployment, otherPorts: ports.filter((_, j) => j !== i).flat() }))
     .filter(({ name }) => selected.includes(name));
+}
+
+function isOneServer(flags: Flags, dir: string): boolean {
+  const { members = [] } = orNull(() => new ClusterDirectory(dir).describe()) ?? {};
+  try {
+    return specOfTable(flags).shape.nodes === 1 && serversOf({ members }).length <= 1;
+  } catch (error) {
+    if (error instanceof UsageError || error instanceof UserError) return false; // `checkAll` reports it with its line
+    throw error;
+  }
 }
 
 /** Returns the deployment options among `given`, and the variables that neither those nor the table override. */
