@@ -25,10 +25,14 @@ import { simCommand } from './sim.js';
 import { statusCommand } from './status.js';
 import type { Subcommand } from './subcommand.js';
 import { upCommand } from './up.js';
+import { resetCommand } from './reset.js';
 
 /** The subcommands of `sextet`, as `--help` lists them. */
 export const SUBCOMMAND_GROUPS: readonly (readonly [title: string, commands: readonly Subcommand[]])[] = [
-  ['Run a local cluster', [upCommand, statusCommand, downCommand, nodeCommand, execCommand, cliCommand, logsCommand]],
+  [
+    'Run a local cluster',
+    [upCommand, statusCommand, downCommand, resetCommand, nodeCommand, execCommand, cliCommand, logsCommand],
+  ],
   [
     'Change and diagnose a cluster',
     [addNodeCommand, removeNodeCommand, rebalanceCommand, failoverCommand, doctorCommand],

@@ -83,9 +83,9 @@ export interface Source<Options> {
 
 /** The commands that take names among their arguments. In the others, an argument may be a path. */
 const TAKES_NAMES = new Set(
-  'up down status logs exec node cli doctor add-node remove-node rebalance failover lab proxy'.split(' '),
+  'up down reset status logs exec node cli doctor add-node remove-node rebalance failover lab proxy'.split(' '),
 );
-const TAKES_SEVERAL = new Set(['up', 'down', 'status', 'logs', 'exec']);
+const TAKES_SEVERAL = new Set(['up', 'down', 'reset', 'status', 'logs', 'exec']);
 
 export function selectionOf<Options extends object>(options: Options): Selection<Options> | undefined {
   return (options as { [SELECTION]?: Selection<Options> })[SELECTION];
@@ -146,7 +146,7 @@ export function isNameAt(command: Subcommand, names: readonly string[], words: r
   if (command.name === 'exec' && !words.includes('--', i)) return false;
   // In `cli cluster info`, the first word is part of the command. It still selects the deployment.
   if (names.includes(word)) return !(command.name === 'cli' && isCommandName(`${word}|${words[i + 1]}`.toLowerCase()));
-  const isOnlyName = command.name === 'up' || command.name === 'down';
+  const isOnlyName = ['up', 'down', 'reset'].includes(command.name);
   const mayBeTypo = command.name === 'exec' ? words[i + 1] === '--' : ['status', 'logs'].includes(command.name);
   const meant = nearest(word.toLowerCase(), names);
   if (!isOnlyName && !(mayBeTypo && meant !== null)) return false;

@@ -3,6 +3,7 @@ import { readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { tempName } from '../../node/persistence/rdb-file.js';
 import type { Login } from '../net/connection.js';
+import { runningMs } from '../running-time.js';
 import type { ClusterDirectory, Member } from '../up/cluster-directory.js';
 import { requestStop } from '../up/launch.js';
 import type { Progress } from '../up/manager.js';
@@ -57,10 +58,10 @@ export async function stopMember(
 ): Promise<boolean> {
   const movedHome = dir.hasDirOf(member) ? null : workingDirectoryOf(pid);
   const home = movedHome ?? dir.dataDirOf(member);
-  const watch = new ShutdownWatch(tempFilesIn(home, pid).bytes, performance.now());
+  const watch = new ShutdownWatch(tempFilesIn(home, pid).bytes, runningMs());
   while (!(await requestStop({ pid, port: member.port }, login))) {
     const { bytes, isFinalSave } = tempFilesIn(home, pid);
-    const state = watch.judge(bytes, isFinalSave, performance.now());
+    const state = watch.judge(bytes, isFinalSave, runningMs());
     if (state === 'stuck') return false;
     if (state === 'saving') progress?.step(`${member.name} is saving, ${(bytes / 2 ** 20).toFixed(1)} MB so far`);
   }
