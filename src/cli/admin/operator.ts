@@ -56,7 +56,8 @@ export function withOperator<T>(
       onPlan(transfers, isResumed) {
         if (transfers.length === 0) return;
         // Until slots move, Ctrl-C ends the process at once.
-        (stopSignal ??= catchStopSignals().signal).addEventListener('abort', () => stop.abort());
+        if (stopSignal === undefined)
+          (stopSignal = catchStopSignals().signal).addEventListener('abort', () => stop.abort());
         progress.clear();
         if (isResumed) terminal.print('An earlier migration was interrupted. Its open slots move first:');
         for (const { from, to, slots } of transfers) {

@@ -113,8 +113,6 @@ export const ALLOWANCES = {
    * unassigned until the new owner's claim arrives, as in Valkey.
    */
   'emptied-primary':       'CLUSTERDOWN replies because a node heard of an emptied primary before the new owner',
-  /** A new primary runs full during a move. One slot does not move back, and the error names it (docs/CLI.md). */
-  'kept-slot':             'slots that a full new primary kept in order to stay a primary',
 } as const;
 
 export type Allowance = keyof typeof ALLOWANCES;
