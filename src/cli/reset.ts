@@ -13,7 +13,7 @@ import { refuseStopped } from './admin/target.js';
 import { DIR_OPTION, NO_COLOR_OPTION } from './common-options.js';
 import { labelOf } from './deployment/job.js';
 import { fill } from './deployment/seed.js';
-import { deploymentsOf, noDeploymentArgs } from './deployment/selection.js';
+import { deploymentsOf, noDeploymentArgs, type Source } from './deployment/selection.js';
 import { NO_SETTINGS, type Server } from './endpoints.js';
 import { directoryOf, endpointOf, execServers, localTarget } from './servers.js';
 import type { ParsedOptions, Subcommand } from './subcommand.js';
@@ -39,22 +39,33 @@ async function runReset(options: ParsedOptions<typeof OPTIONS>, terminal: Termin
   for (const server of inherited) await restoreInExec(server);
   if (inherited.length > 0) return 0;
   const targets = [];
-  for (const { name, options: own } of deploymentsOf(options)) {
+  for (const { name, options: own, source } of deploymentsOf(options)) {
     const dir = name === null ? directoryOf(own) : new ClusterDirectory(own.dir);
     dir.refuseIfDevelopment();
     const target = await localTarget(dir, root);
     await refuseStopped(target, root);
-    targets.push({ ...target, label: labelOf({ name }) });
+    targets.push({ ...target, label: labelOf({ name }), path: seedOf(target, source) });
   }
-  for (const { dir, description, label } of targets) {
+  for (const { dir, description, label, path } of targets) {
     await terminal.withProgress((progress) => startStopped(dir, serverCommand(root, process.env), progress));
-    const path = description.seed ? relative('.', resolve(dir.path, description.seed.path)) : null;
     const loaded = await fill(dir, path, true, terminal, root);
     for (const name of await restoreRoles({ dir, description }, terminal))
       terminal.print(`${label}${name} is a primary again.`);
     terminal.print(label + (path === null ? 'Deleted all keys and functions.' : `Reset to ${loaded} from ${path}.`));
   }
   return 0;
+}
+
+/** The table counts even if `up` has not applied it yet, because a `git pull` may have renamed the seed. */
+function seedOf(
+  { dir, description: { seed, applied } }: LocalTarget,
+  source: Source<unknown> | undefined,
+): string | null {
+  const isFromTable = source !== undefined && applied?.flags.seed === undefined;
+  const path = isFromTable
+    ? source.resolved(source.table()).get('--seed')?.at(-1)
+    : seed && resolve(dir.path, seed.path);
+  return path === undefined ? null : relative('.', path);
 }
 
 async function restoreInExec(server: Server): Promise<void> {

@@ -16,7 +16,7 @@ export interface Drift {
 
 export function driftOf({ options, source }: Deployment<{ dir: string }>): Drift {
   try {
-    const edits = source ? editsIn(new ClusterDirectory(options.dir), source.table()) : null;
+    const edits = source ? editsIn(new ClusterDirectory(options.dir), source) : null;
     return edits === null ? { edits: [], flags: [] } : { edits: describeEdits(edits), flags: describeFlags(edits) };
   } catch (error) {
     if (!(error instanceof UsageError || error instanceof UserError)) throw error;

@@ -10,8 +10,9 @@ import type { Applied, ClusterDescription, ClusterDirectory, Entries } from '../
 import { editedDirectives } from '../../tools/up/user-settings.js';
 import { unmetOptions } from '../cluster/running-options.js';
 import { flagOf, type Flags, optionsOf } from '../subcommand.js';
-import { entriesOf, isSecret, keyOf, overlap, SHAPE_KEYS, withoutKeys } from './keys.js';
+import { entriesOf, isSecret, overlap, SHAPE_KEYS, withoutKeys } from './keys.js';
 import { DEPLOYMENT_OPTIONS, type DeploymentOptions } from './options.js';
+import type { Source } from './selection.js';
 
 export interface Edits {
   readonly before: Applied;
@@ -41,11 +42,12 @@ export function specOfTable(table: Flags): Edits['spec'] {
 }
 
 /** Returns null if the directory holds no deployment. */
-export function editsIn(dir: ClusterDirectory, table: Flags): Edits | null {
+export function editsIn(dir: ClusterDirectory, source: Source<unknown>): Edits | null {
+  const table = source.table();
   const description = dir.describe();
   if (description === null) return null;
   const [spec, entries] = [specOfTable(table), entriesOf(table)];
-  const before = description.applied ?? inferred(dir, description, table);
+  const before = description.applied ?? inferred(dir, description, entries, source.resolved(table));
   const keys = [...new Set([...Object.keys(before.file), ...Object.keys(entries)])].filter(
     (key) => before.file[key] !== entries[key] && !SHAPE_KEYS.includes(key) && key !== 'dir',
   );
@@ -56,16 +58,13 @@ export function editsIn(dir: ClusterDirectory, table: Flags): Edits | null {
 const UNKNOWN = '';
 
 /** Without a record, the nodes' files show which keys are in effect. 0.9.0 has recorded the keys without values. */
-function inferred(dir: ClusterDirectory, description: ClusterDescription, table: Flags): Applied {
-  const entries = entriesOf(table);
+function inferred(dir: ClusterDirectory, description: ClusterDescription, entries: Entries, table: Flags): Applied {
   const isInEffect = (key: string): boolean => {
-    const alone = withoutKeys(table, (other) => (key.startsWith('config ') ? other !== key : other === 'config'));
+    const alone = withoutKeys(table, (other) => other.startsWith('config ') && other !== key);
     const options = optionsOf(DEPLOYMENT_OPTIONS, { flags: alone, args: [] }, {});
-    const flag = keyOf(`--${key.split(' ')[0]}`, key.slice('config '.length));
-    return !unmetOptions(resolveSpec(options, kindOf(options) ?? 'cluster'), dir).some(({ name }) => {
-      const own = flagOf(DEPLOYMENT_OPTIONS[name]).slice(2);
-      return flag.split(' ')[0] === own || (key === 'like' && overlap(key, own));
-    });
+    const unmet = unmetOptions(resolveSpec(options, kindOf(options) ?? 'cluster'), dir);
+    const keys = unmet.map(({ name }) => flagOf(DEPLOYMENT_OPTIONS[name]).slice(2));
+    return !keys.some((own) => own === key.split(' ')[0] || (key === 'like' && overlap(key, own)));
   };
   const earlier = (description.fileKeys ?? []).map((key) => [key.replace(/^modules .*/, 'modules'), UNKNOWN]);
   const same = Object.entries(entries).map(([key, value]) => [key, isInEffect(key) ? value : UNKNOWN]);

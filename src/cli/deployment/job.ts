@@ -86,7 +86,7 @@ function withTable(
 ): Pick<Job, 'edits' | 'applied'> & { readonly given: UpOptions } {
   if (source === undefined) return { given: options, edits: null, applied: undefined };
   const [table, flags] = [source.table(), entriesOf(source.flags)];
-  const [edits, description] = [editsIn(dir, table), dir.describe()];
+  const [edits, description] = [editsIn(dir, source), dir.describe()];
   const record = { file: entriesOf(table), flags, shape: specOfTable(table).shape };
   if (edits === null || description === null) return { given: options, edits, applied: record };
   const touches = (keys: readonly string[]) => (key: string) => keys.some((other) => overlap(key, other));
