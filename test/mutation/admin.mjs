@@ -41,7 +41,7 @@ const MUTATIONS = [
   ['C4-own-address',               'tools/admin/addresses.ts',   '{ host: listed.host,',                           '{ host: to.line.host,',      at('remove a primary', 'changed address'), 1],
   ['C4-replicas-not-awaited',      'tools/admin/slot-keys.ts',   'await UnconfirmedKeys.of(survey, transfer)',     'null',                       at('remove a primary', STALL, 'MIGRATE'), 1],
   ['C4-batch-not-restored',        'tools/admin/unconfirmed.ts', 'await this.rescue(failure ?? error);',           '',                           at('remove a primary', STALL, 'MIGRATE'), 1],
-  ['C8-deleted-keys-restored',     'tools/admin/unconfirmed.ts', 'const minEnd = offset + payload.length;',       'const minEnd = Infinity;',   at('remove a primary', LATE_CRASH, 'MIGRATE'), 1],
+  ['C8-deleted-keys-restored',     'tools/admin/unconfirmed.ts', "count(info, 'second_repl_offset') - 1",         '0',                          at('rebalance', LATE_CRASH, 'MIGRATE'), 5],
   ['C4-room-not-checked',          'tools/admin/room.ts',        'if (limit === 0) return',                        'return',                     at('remove a primary', 'full node'), 2],
   ['C2-users-not-compared',        'tools/admin/definitions.ts', 'if (refused.length > 0)',                        'if (refused.length > 0) continue; if (false)', at('add a primary', 'missing user'), 1],
   ['C2-libraries-by-name',         'tools/admin/definitions.ts', 'if (different.length > 0)',                      'if (false)',                 at('add a primary', 'older library'), 1],
