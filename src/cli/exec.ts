@@ -5,6 +5,7 @@
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { hasRawBytes } from '../base/raw-text.js';
 import { wantsProxy } from '../deploy/spec.js';
 import { withSettings } from '../deploy/redis-conf.js';
 import { warnIfUnprotected } from './cluster/exposure-options.js';
@@ -15,6 +16,7 @@ import { validateDevelopment, withDevServer } from './exec/development.js';
 import { exploreProgram, validateExplore } from './exec/explore.js';
 import { EXEC_OPTIONS, type ExecOptions } from './exec/options.js';
 import { type Plan, plansOf } from './exec/plans.js';
+import { checkUrl } from './exec/url-check.js';
 import { execVariables } from './exec/variables.js';
 import { type Subcommand, UsageError } from './subcommand.js';
 import type { Terminal } from './terminal.js';
@@ -63,9 +65,14 @@ async function runExec(given: ExecOptions, terminal: Terminal, root: string): Pr
   const authorities = new Set(deployments.flatMap(({ tls }) => tls?.ca ?? []));
   const tlsDir = authorities.size > 0 ? mkdtempSync(join(tmpdir(), 'sextet-exec-')) : undefined;
   try {
+    for (const [i, plan] of plans.entries()) await checkUrl(deployments[i]!, plan, terminal);
     const caFile = tlsDir && join(tlsDir, 'ca.crt');
     if (caFile) writeFileSync(caFile, [...authorities].join('\n'));
     const variables = execVariables(deployments, plans, caFile);
+    if (hasRawBytes(variables.REDIS_PASSWORD ?? '')) {
+      terminal.printError('sextet: The password is not UTF-8, so REDIS_PASSWORD is not set. REDIS_URL has its bytes.');
+      variables.REDIS_PASSWORD = undefined;
+    }
     // A service's certificate is publicly trusted, so production code names no CA.
     if (caFile && plans.some((plan) => plan.like?.service))
       variables.NODE_EXTRA_CA_CERTS = writeExtraAuthorities(`${caFile}.node`, authorities, terminal);

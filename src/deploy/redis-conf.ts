@@ -5,6 +5,9 @@
  * The file has only what a local cluster node needs, so it also serves as an example. It contains no paths: the node
  * changes to the file's directory at startup (`src/server/start/home.ts`).
  */
+import { isUtf8 } from 'node:buffer';
+import { decodeText } from '../base/text.js';
+import { bytesOfText, textOfBytes } from '../base/raw-text.js';
 import { textOf } from '../node/config/file/text.js';
 import { splitArguments } from '../node/config/setting.js';
 import { GENERATED_HEADER } from '../server/start/home.js';
@@ -39,12 +42,22 @@ export function withPort(config: string, settings: readonly Setting[], port: num
 
 /** Quotes and escapes a value for redis.conf. Letters outside ASCII stay readable. */
 export function inQuotes(value: string): string {
-  return `"${value.replace(/[\0-\x7f]+/g, (ascii) => quote(Buffer.from(ascii)).slice(1, -1))}"`;
+  return `"${value.replace(/[\0-\x7f\p{Surrogate}]+/gu, (part) => quote(bytesOfText(part)).slice(1, -1))}"`;
 }
 
-/** Decodes a file as the server reads it. Throws a FileError if the server would refuse its encoding. */
+/**
+ * Decodes a file as the server reads it. An argument that is not UTF-8 gets escapes, so that it keeps its bytes when
+ * the text is written again. Throws a FileError if the server would refuse the encoding.
+ */
 export function configText(bytes: Uint8Array): string {
-  return Buffer.from(textOf(bytes), 'latin1').toString('utf8');
+  const text = Buffer.from(textOf(bytes), 'latin1');
+  return isUtf8(text) ? text.toString() : text.toString('latin1').split('\n').map(decodeLine).join('\n');
+}
+
+function decodeLine(line: string): string {
+  const args = isUtf8(Buffer.from(line, 'latin1')) || /^\s*#/.test(line) ? null : splitArguments(line);
+  if (args === null) return decodeText(line);
+  return args.map((arg) => (/^[\w.-]+$/.test(arg) ? arg : inQuotes(textOfBytes(Buffer.from(arg, 'latin1'))))).join(' ');
 }
 
 /**
@@ -70,6 +83,11 @@ export const NO_SERVICE: Setting = ['managed-service', UNSET];
 
 export function hasService(config: string): boolean {
   return (valueIn(config, 'managed-service') ?? 'none') !== 'none';
+}
+
+/** True if sextet's tools must mark their connections, because the node restricts other clients. */
+export function needsOwnMark(config: string): boolean {
+  return hasService(config) || valueIn(config, 'rename-command') !== null;
 }
 
 /** Returns the setting that gives a directive the value it has in a new directory. */
@@ -100,7 +118,7 @@ export function settingsIn(config: string): Setting[] {
   return config.split('\n').map((line) => [nameIn(line), line.trim().slice(nameIn(line).length).trim()]);
 }
 
-const isOfDefault = (line: string): boolean => /^\s*user\s+default(\s|$)/i.test(line);
+const isOfDefault = (line: string): boolean => /^\s*user\s+("?)default\1(\s|$)/i.test(line);
 
 /** Returns a plaintext password from the `user default` line, which takes precedence over `requirepass`. */
 function ownPassword(config: string): string | undefined {
@@ -136,7 +154,7 @@ export function valuesIn(config: string, name: string): string[] {
 export function argsOf(line: string): string[] {
   const bytes = Buffer.from(line.trim()).toString('latin1');
   const args = splitArguments(bytes) ?? bytes.split(/\s+/);
-  return args.map((word) => Buffer.from(word, 'latin1').toString());
+  return args.map((word) => textOfBytes(Buffer.from(word, 'latin1')));
 }
 
 /** Parses a `--config` argument such as `maxmemory=64mb`. The value goes into redis.conf verbatim, including quotes. */
@@ -170,7 +188,7 @@ const MANAGED_DIRECTIVES = new Map([
 export function withReplicaPassword(settings: readonly Setting[]): readonly Setting[] {
   const requirepass = settings.findLast(([name]) => name === 'requirepass')?.[1];
   const own = ownPassword(settings.map(lineOf).join(''));
-  const password = own === undefined ? requirepass : /[\s"']/.test(own) ? inQuotes(own) : own;
+  const password = own === undefined ? requirepass : /[\s"'\p{Surrogate}]/u.test(own) ? inQuotes(own) : own;
   if (password === undefined || settings.some(([name]) => name === 'masterauth')) return settings;
   return [...settings, ['masterauth', password]];
 }

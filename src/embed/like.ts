@@ -4,6 +4,7 @@ import { expandModules, parseModules } from '../base/modules.js';
 import { isServiceHint } from '../base/services/names.js';
 import type { Service } from '../base/services/rule.js';
 import type { CommonOptions, LogEntry } from './public.js';
+import { listValues } from '../deploy/directive-values.js';
 import { settingOf } from '../deploy/redis-conf.js';
 import { type DeploymentOptions, expansionOf, NO_OPTIONS } from '../deploy/spec.js';
 
@@ -24,7 +25,9 @@ export function deploymentOptionsOf({
     modules: typeof modules === 'string' ? parseModules(modules) : modules ? expandModules(modules) : null,
     password: password ?? null,
     settings: Object.entries(config).flatMap(([name, values]) =>
-      [values].flat().map((value) => settingOf(name, value)),
+      ((typeof values === 'object' && values.length > 0 && listValues(name, values)) || [values].flat()).map((value) =>
+        settingOf(name, value),
+      ),
     ),
   };
 }

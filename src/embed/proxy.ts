@@ -3,6 +3,7 @@
  * real time, even if the nodes' clock is manual.
  */
 import type { Server as Listener } from 'node:net';
+import { bytesOfText, percentEncoded } from '../base/raw-text.js';
 import { byteString, decodeText } from '../base/text.js';
 import { ClusterProxy } from '../proxy/proxy.js';
 import { defaultSettings, type Settings } from '../proxy/settings.js';
@@ -60,7 +61,7 @@ export class EmbeddedProxy {
 
   get endpoint(): api.ProxyEndpoint {
     const { host, password, certificates } = this.target;
-    const login = password === undefined ? '' : `default:${encodeURIComponent(password)}@`;
+    const login = password === undefined ? '' : `default:${percentEncoded(password)}@`;
     const address = `${host}:${this.port}`;
     const url = `${certificates ? 'rediss' : 'redis'}://${login}${address}`;
     return withSummary({ host, port: this.port, url }, 'ProxyEndpoint', { address });
@@ -118,7 +119,8 @@ export class EmbeddedProxy {
 
 function settingsFor({ password, certificates }: ProxyTarget): Settings {
   const settings = { ...defaultSettings(), port: 0, bind: HOST, 'enable-cross-slot': true };
-  if (password !== undefined) Object.assign(settings, { auth: byteString(password), 'require-client-auth': true });
+  if (password !== undefined)
+    Object.assign(settings, { auth: bytesOfText(password).toString('latin1'), 'require-client-auth': true });
   if (certificates === undefined) return settings;
   return {
     ...settings,

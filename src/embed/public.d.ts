@@ -958,8 +958,8 @@ export interface Disturbance {
 }
 
 /**
- * redis.conf directives by name. A value is written as it would be in the file. A boolean becomes `yes` or `no`, and an
- * array repeats the directive once per element.
+ * redis.conf directives by name. A value is written as it would be in the file. A boolean becomes `yes` or `no`. An
+ * array has the items of a list such as `bind`, and otherwise repeats the directive once per element.
  *
  * @example
  * await startServer({ config: { maxmemory: '10mb', appendonly: true, save: ['3600 1', '300 100'] } });

@@ -6,6 +6,7 @@
  */
 import type { InspectOptions } from 'node:util';
 import { isPortInUse } from '../deploy/ports.js';
+import { percentEncoded } from '../base/raw-text.js';
 import type { Timer } from '../base/host.js';
 import { KEY_TYPE_NAMES } from '../keyspace/types/modules/module-type.js';
 import type { Reply as RawReply } from '../resp/reply-reader.js';
@@ -149,7 +150,7 @@ export abstract class TestServer<I extends Instance = Instance> implements Serve
   }
 
   get url(): string {
-    const login = this.password === undefined ? '' : `default:${encodeURIComponent(this.password)}@`;
+    const login = this.password === undefined ? '' : `default:${percentEncoded(this.password)}@`;
     return `${this.options.tls ? 'rediss' : 'redis'}://${login}${this.address}`;
   }
 

@@ -163,7 +163,7 @@ describe('sextet.toml', () => {
     ['[a]|port = 7000|[b]|port = 7005',             /:4: \[b\] --port needs port 7005, which \[a\] already uses$/],
     ['[a]|[a.config]|hz = 5|maxmemroy = "1mb"',     /:4: \[a\] --config maxmemroy: Bad directive.* did you mean 'maxmemory'/],
     ['config = ["maxmemory=lots"]|[a]',             /:1: \[a\] --config maxmemory: argument must be a memory value$/],
-    ['[a]|config = { masterauth = "hunter 2" }',    /:2: \[a\] --config masterauth: wrong number(?!.*hunter)/s],
+    ['[a]|config = ["masterauth=hunter 2"]',        /:2: \[a\] --config masterauth: wrong number(?!.*hunter)/s],
     [`[a]|password = "\${REDIS_PASSWORD:-x}"`,      /:2: password has a variable, which this file does not expand/],
     ['[a]|dir = "x"|[b]|dir = "./x"',               /:4: \[b\] --dir needs the directory/],
     ['[a]|[sentinel]|port = 1',                     /:2: \[sentinel\] would be a cluster/],

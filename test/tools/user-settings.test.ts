@@ -5,7 +5,7 @@ import { dirname, join, resolve } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { ClusterDirectory } from '../../src/tools/up/cluster-directory.js';
 import { inQuotes, NO_MODULES, parseSetting, type Setting, valuesIn } from '../../src/deploy/redis-conf.js';
-import { hasCurrentConf, readUserConf, resolvedSettings, userSettingsOf } from '../../src/tools/up/user-settings.js';
+import { editedDirectives, readUserConf, resolvedSettings, userSettingsOf } from '../../src/tools/up/user-settings.js';
 
 const NODE = { name: 'node-1', port: 7000 };
 let temp = '';
@@ -94,12 +94,12 @@ test.each([true, false])('an edit takes effect at the next start (file named aga
   expect((await start(path))('tls-port')).toEqual(['7000']);
   const options = { conf: isNamed ? path : null, settings: [] };
   write('redis.conf', '# only a comment is new\nrequirepass a\nappendonly no\nhz 20\ntls-port 1\nport 0\n');
-  expect(hasCurrentConf(dir, options)).toBe(true);
+  expect(editedDirectives(dir, options)).toEqual([]);
   write('redis.conf', 'hz 30\n');
-  expect(hasCurrentConf(dir, options)).toBe(false);
+  expect(editedDirectives(dir, options)).toContain('hz');
   const names = ['requirepass', 'masterauth', 'tls-port', 'tls-cluster', 'port', 'appendonly', 'hz'];
   expect(names.flatMap(await start(options.conf))).toEqual(['7000', 'yes', '30']);
-  expect(hasCurrentConf(dir, options)).toBe(true);
+  expect(editedDirectives(dir, options)).toEqual([]);
 });
 
 test('a remembered file that is gone leaves the password in place', async () => {

@@ -5,9 +5,10 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseEnv } from 'node:util';
-import { isMissing, removeDurably, writeFilesSync } from '../../tools/durable-files.js';
+import { isMissing, writeFilesSync } from '../../tools/durable-files.js';
 import { isPortFree } from '../../server/net/port-probe.js';
 import type { ClusterDirectory } from '../../tools/up/cluster-directory.js';
+import { isOwn, PROXY_FILES, removeOwn, requireFree } from '../../tools/up/own-files.js';
 import { candidatesFor, findPort, upwardsFrom } from '../../deploy/ports.js';
 import { configText, type Setting } from '../../deploy/redis-conf.js';
 import { createRestEndpoint, type RestEndpoint, restSettings } from '../../deploy/rest-endpoint.js';
@@ -48,7 +49,7 @@ export interface RestPlan {
 }
 
 export function hasRest(dir: ClusterDirectory): boolean {
-  return !isMissing(join(dir.path, ENV_FILE));
+  return isOwn(dir.path, ENV_FILE) && !isMissing(join(dir.path, ENV_FILE));
 }
 
 /** Returns the endpoint of a data directory, or null if it has none. */
@@ -72,8 +73,10 @@ export function checkRestOptions(options: Options, dir: ClusterDirectory): void 
   const previous = dir.describe();
   if (previous !== null && sentinelsOf(previous).length > 0)
     throw new UsageError('--rest does not apply to --sentinel');
-  if (options.noProxy && !options.standalone && !previous?.standalone)
+  const needsProxy = !options.standalone && !previous?.standalone;
+  if (options.noProxy && needsProxy)
     throw new UsageError('the REST endpoint of a cluster needs the proxy; use --no-proxy with --no-rest');
+  requireFree(dir.path, [ENV_FILE, ...(needsProxy ? PROXY_FILES : [])]);
 }
 
 /** Chooses the port and the tokens for nodes that are about to start. */
@@ -102,7 +105,7 @@ export async function planRest(options: Options, dir: ClusterDirectory): Promise
 
 export function saveRest(dir: ClusterDirectory, endpoint: RestEndpoint | null): void {
   const path = join(dir.path, ENV_FILE);
-  if (endpoint === null) return withFile(path, () => removeDurably(path));
+  if (endpoint === null) return withFile(path, () => removeOwn(dir.path, ENV_FILE));
   const lineOf = ([name, value]: [string, string]) => `${name}=${/^[\w:/.=+-]+$/.test(value) ? value : `'${value}'`}\n`;
   writeFilesSync([{ path, content: Object.entries(endpoint.env).map(lineOf).join('') }]);
 }

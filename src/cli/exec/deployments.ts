@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { primaryCountOf } from '../../deploy/spec.js';
 import type { Deployment } from '../../embed/environment.js';
 import { withWarmUp } from '../../embed/options.js';
+import type { TestServer } from '../../embed/server.js';
 import { HOST } from '../../embed/ports.js';
 import type * as api from '../../embed/public.js';
 import { inQuotes, linesOf, type Setting } from '../../deploy/redis-conf.js';
@@ -14,6 +15,7 @@ import type { Terminal } from '../terminal.js';
 import { type Listener, logFileOf, logListener } from './log.js';
 import type { Plan } from './plans.js';
 import { isPortInUse } from '../../deploy/ports.js';
+import { isRepeatable } from '../../deploy/directive-values.js';
 import { defaultDirectives } from '../../deploy/defaults.js';
 import type { EmbeddedServer } from '../../embed/in-process/server.js';
 import { loadWithMeter } from '../deployment/seed.js';
@@ -107,8 +109,10 @@ async function start(
         port: ports?.[i] ?? 0,
       });
       replicas.push(replica);
-      const isLinked = async () =>
-        String(await replica.command('INFO', 'replication')).includes('link_status:up') || null;
+      // The user may have renamed INFO, or denied it to the default user.
+      const info = () =>
+        (replica as TestServer).withAdminConnection((runner) => runner.execute(['INFO', 'replication']));
+      const isLinked = async () => String(await info()).includes('link_status:up') || null;
       if (!(await until(isLinked, { everyMs: 10, atMostMs: 60_000 })))
         throw new UserError(`The replica on port ${replica.port} cannot connect to its primary`);
     }
@@ -144,10 +148,10 @@ function defaultsOf({ kind, explore }: Plan): Setting[] {
   );
 }
 
-/** Groups the values of repeated directives. */
+/** Groups the values of repeated directives. Of the others the last line counts, and the API would join a list. */
 export function configOf(settings: readonly Setting[]): Map<string, string[]> {
   const config = new Map<string, string[]>();
-  for (const [name, value] of settings) config.set(name, [...(config.get(name) ?? []), value]);
+  for (const [name, value] of settings) config.set(name, [...((isRepeatable(name) && config.get(name)) || []), value]);
   return config;
 }
 

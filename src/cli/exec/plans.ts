@@ -2,8 +2,16 @@
 import { DEFAULT_CLUSTER, type Kind, KINDS } from '../../deploy/defaults.js';
 import { clusterOptionIn, type DeploymentSpec, kindOf, resolveSpec, wantsProxy, wantsRest } from '../../deploy/spec.js';
 import { exposureSettings } from '../../deploy/exposure.js';
-import { passwordIn, type Setting, valueIn, withSettings } from '../../deploy/redis-conf.js';
-import { type Origins, readUserConf, resolvedSettings, withOptionOrigins } from '../../tools/up/user-settings.js';
+import { linesOf, passwordIn, type Setting, valueIn, withSettings } from '../../deploy/redis-conf.js';
+import {
+  type Origins,
+  pathIn,
+  readUserConf,
+  resolvedSettings,
+  withAclPassword,
+  withOptionOrigins,
+  withoutNewer,
+} from '../../tools/up/user-settings.js';
 import type { TlsFiles } from '../../embed/public.js';
 import { deploymentsOf, located } from '../deployment/selection.js';
 import { UsageError } from '../subcommand.js';
@@ -88,15 +96,19 @@ function planOf(name: string | null, kind: Kind, options: Options): Plan {
 
 /** Adds the directives of the user's redis.conf that no option replaces. */
 function withConf(options: ExecOptions, terminal: Terminal): Options {
-  const included = options.settings.filter(([name]) => name === 'include').map(([, path]) => path);
+  const included = options.settings.filter(([name]) => name === 'include').map(([, path]) => pathIn(path));
   const file = readUserConf([...(options.conf === null ? [] : [options.conf]), ...included]);
-  for (const note of file.notes) terminal.printError(`sextet: ${note}`);
-  const own = options.settings.filter(([name]) => name !== 'include');
+  // As under `up`, --password replaces the directive.
+  const own = options.settings.filter(([name]) => name !== 'include' && (name !== 'requirepass' || !options.password));
+  const setsPassword = options.password !== null || own.some(([name]) => name === 'requirepass');
   const isReplaced = ([name, value]: Setting): boolean =>
-    (options.password !== null && /^(requirepass|masterauth|user default) /.test(`${name} ${value} `)) ||
+    (setsPassword && /^(requirepass|masterauth|user default) /.test(`${name} ${value} `)) ||
     (options.compat !== null && name === 'compat') ||
     (!['loadmodule', 'user'].includes(name) && own.some(([other]) => other === name));
   const kept = file.settings.filter((setting) => !isReplaced(setting));
+  const merged = [...kept, ...own];
+  const { settings, notes } = withoutNewer(setsPassword ? merged : withAclPassword(merged), options.like);
+  for (const note of [...file.notes, ...notes]) terminal.printError(`sextet: ${note}`);
   // The variables for the command need the password and the CA certificate.
   const text = withSettings('', kept);
   const all = withSettings(text, resolvedSettings(own, 1));
@@ -104,10 +116,11 @@ function withConf(options: ExecOptions, terminal: Terminal): Options {
   const isTls = options.tls || valueIn(text, 'tls-cluster') === 'yes';
   return {
     ...options,
-    password: options.password ?? (passwordIn(text) || null),
+    password: options.password ?? (passwordIn(linesOf(settings).join('\n')) || null),
     tls: isTls,
     ...(isTls && cert && key && { tlsFiles: { cert, key, ca: ca ?? cert } }),
-    settings: [...kept, ...own],
+    // A development server takes its password only as an option.
+    settings: settings.filter(([name]) => options.dir === null || name !== 'requirepass'),
     origins: withOptionOrigins(file.origins, own),
   };
 }

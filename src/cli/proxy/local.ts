@@ -3,9 +3,9 @@
  * directory. It stops when its pid file is removed. It therefore also stops with a deleted directory, and no signal is
  * sent to a pid that may have been reused. While proxy.conf exists, every `up` starts the proxy again.
  */
-import { existsSync, readFileSync, rmSync } from 'node:fs';
+import { readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { isMissing, removeDurably, writeFilesSync } from '../../tools/durable-files.js';
+import { isMissing, writeFilesSync } from '../../tools/durable-files.js';
 import { byteString } from '../../base/text.js';
 import { defaultSettings } from '../../proxy/settings.js';
 import { isPortFree } from '../../server/net/port-probe.js';
@@ -14,6 +14,7 @@ import { spawnProxy } from '../../server/proxy/main.js';
 import type { ClusterDescription, ClusterDirectory } from '../../tools/up/cluster-directory.js';
 import { recordHomePort } from '../../tools/up/home-ports.js';
 import { isAlive } from '../../tools/up/launch.js';
+import { isOwn, PROXY_FILES, removeOwn, requireFree } from '../../tools/up/own-files.js';
 import { candidatesFor, findPort, LOCALHOST, upwardsFrom } from '../../deploy/ports.js';
 import { inQuotes, passwordIn, valueIn } from '../../deploy/redis-conf.js';
 import { membersThatLeft } from '../../tools/up/recovery/nodes-conf.js';
@@ -58,7 +59,7 @@ const START_ATTEMPTS = 3;
 /** Returns the proxy of a cluster directory, or null if it has none. */
 export async function localProxyOf(dir: ClusterDirectory): Promise<LocalProxy | null> {
   const path = join(dir.path, CONFIG_FILE);
-  if (isMissing(path)) return null;
+  if (!isOwn(dir.path, CONFIG_FILE) || isMissing(path)) return null;
   const isKept = withFile(path, () => readFileSync(path, 'utf8')).startsWith(HEADER);
   const pid = runningPid(dir);
   if (!isKept && pid === null) return null;
@@ -80,17 +81,18 @@ export async function applyProxyOptions(
     await stopLocalProxy(dir);
     recordHomePort(dir, 'proxy', undefined);
     recordNamedPort(dir, 0);
-    return removeDurably(join(dir.path, CONFIG_FILE));
+    return removeOwn(dir.path, CONFIG_FILE);
   }
   const last = await localProxyOf(dir);
   const own = last === null ? undefined : (dir.describe()?.homePorts?.proxy ?? last.port);
   const previous = last?.running === false ? { ...last, port: own ?? last.port } : last;
   const isWanted = previous !== null || wantsProxy(options);
   if (!isWanted && (!hasRest(dir) || dir.describe()?.standalone)) return;
+  requireFree(dir.path, PROXY_FILES);
   // A proxy that only the REST endpoint needs must not fail over a port that nobody asked for.
   const wanted = isWanted ? (options.proxyPort ?? dir.describe()?.namedPorts?.proxy ?? null) : 0;
   const port = await ensureRunning(dir, wanted, previous, options.detach, root).catch((error) => {
-    if (previous === null) removeDurably(join(dir.path, CONFIG_FILE));
+    if (previous === null) removeOwn(dir.path, CONFIG_FILE);
     throw error;
   });
   recordHomePort(dir, 'proxy', options.proxyPort === null && port !== own ? own : undefined);
@@ -199,14 +201,14 @@ function readConfig(path: string): ProxyConfig {
 /** Returns the pid of the directory's proxy, or null if none is running. */
 function runningPid(dir: ClusterDirectory): number | null {
   const path = join(dir.path, PID_FILE);
-  const pid = existsSync(path) ? Number(withFile(path, () => readFileSync(path, 'utf8'))) : 0;
+  const pid = isOwn(dir.path, PID_FILE) ? Number(withFile(path, () => readFileSync(path, 'utf8'))) : 0;
   return pid > 0 && !dir.isCopy && isAlive(pid) ? pid : null;
 }
 
 /** Stops the proxy of a cluster directory. Returns false if none is running. */
 export async function stopLocalProxy(dir: ClusterDirectory): Promise<boolean> {
   const pid = runningPid(dir);
-  rmSync(join(dir.path, PID_FILE), { force: true });
+  if (isOwn(dir.path, PID_FILE)) rmSync(join(dir.path, PID_FILE), { force: true });
   if (pid !== null) await until(async () => !isAlive(pid) || null, { everyMs: 10, atMostMs: STOP_TIMEOUT_MS });
   return pid !== null;
 }

@@ -1,4 +1,5 @@
 /** Turns the options of development mode into a server's settings, and compares those with a running server's. */
+import { percentEncoded } from '../../base/raw-text.js';
 import { type LoadableModuleName, moduleOfPath } from '../../base/modules.js';
 import { type RestChoices, restLines } from '../../deploy/rest-endpoint.js';
 import { affectsReplies, COMMON_RULES, checkStartOptions, configLines, PORT, REST, restOptionsOf } from '../options.js';
@@ -107,5 +108,5 @@ export function isEquivalent(wanted: Settings, running: Settings): boolean {
 }
 
 export function urlOf({ port, password }: Settings): string {
-  return `redis://${password === undefined ? '' : `default:${encodeURIComponent(password)}@`}${HOST}:${port}`;
+  return `redis://${password === undefined ? '' : `default:${percentEncoded(password)}@`}${HOST}:${port}`;
 }

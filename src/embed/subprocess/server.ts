@@ -5,7 +5,7 @@ import { basename, dirname, join } from 'node:path';
 import type { ServerCommand } from '../../deploy/spawn.js';
 import { ClusterDirectory } from '../../tools/up/cluster-directory.js';
 import { startNode } from '../../tools/up/launch.js';
-import { hasService, passwordIn } from '../../deploy/redis-conf.js';
+import { needsOwnMark, passwordIn } from '../../deploy/redis-conf.js';
 import { tlsOf } from '../../tools/tls/secure.js';
 import type { ServerOptions } from '../public.js';
 import { keepAlive, TestServer } from '../server.js';
@@ -61,7 +61,7 @@ export class ProcessServer extends TestServer<ProcessInstance> {
     const tls = files ? tlsOf({ cacert: files.ca, cert: files.cert, key: files.key, insecure: false }) : null;
     const node = startNode(new ClusterDirectory(dirname(dir)), { name: basename(dir), port: this.port }, this.program);
     const password = this.password ?? (passwordIn(conf) || null);
-    this.last = new ProcessInstance(node, { password, tls, hasService: hasService(conf) });
+    this.last = new ProcessInstance(node, { password, tls, hasService: needsOwnMark(conf) });
     return this.last;
   }
 

@@ -1,10 +1,11 @@
 /** Parses the value of the option `like`, and combines it with the explicit options. */
-import { IMAGE_NAMES, type Match, matchImage } from '../../base/images.js';
+import { IMAGE_NAMES, isNewer, type Match, matchImage } from '../../base/images.js';
 import { type LoadableModuleName, moduleOfPath } from '../../base/modules.js';
 import { type ProfileName, PROFILES } from '../../base/profiles.js';
 import { engineVersionsOf, isServiceName, SERVICE_NAMES, type ServiceName } from '../../base/services/names.js';
 import type { Service } from '../../base/services/rule.js';
 import { findService } from '../../base/services/table.js';
+import { nearest } from './file/nearest.js';
 
 const TAG_HINT = 'an image may have a tag, as in redis:7, redis:8 or redis:7.4-alpine';
 /** Completes the sentence "… must be". */
@@ -51,6 +52,27 @@ function findManagedService(serviceName: ServiceName, name: string): Like | null
   const { compat, modules, olderRelease, isSingleShard } = service;
   const match = { compat, modules, olderRelease, rest: false, isExact: olderRelease === null, isFloating: false };
   return { ...match, name, isCluster: isSingleShard, service };
+}
+
+/**
+ * True if the image may have a directive that sextet does not know, because it is newer than its profile. A tag such as
+ * `8` or `latest` may or may not be newer, so there a name that is close to a `known` one counts as misspelled.
+ */
+export function isNewerDirective(like: Like, name: string, known: () => readonly string[]): boolean {
+  if (like.service !== null || like.rest || like.olderRelease !== null || !/^[a-z][\w.-]*$/.test(name)) return false;
+  const version = TAG.exec(REFERENCE.exec(like.name)?.[2] ?? 'latest')!
+    .slice(1)
+    .filter(Boolean)
+    .map(Number);
+  const own = PROFILES[like.compat].version.split('.').map(Number);
+  const isCertain = version.length > 0 && isNewer(version.join('.'), own);
+  if ((!isCertain && (version.length > 1 || version[0]! < own[0]!)) || known().includes(name)) return false;
+  return isCertain || nearest(name.replaceAll('_', '-'), known()) === null;
+}
+
+export function describeNewerDirectives({ name, compat }: Like, directives: readonly string[]): string {
+  const { title, version } = PROFILES[compat];
+  return `Ignoring ${directives.join(', ')}, which ${name} may have, but ${title} ${version} does not.`;
 }
 
 /** The reason why no front end combines a service with sentinels. */

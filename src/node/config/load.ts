@@ -16,7 +16,8 @@ import { byteString, decodeText } from '../../base/text.js';
 import { trim } from '../../base/quoting.js';
 import { Declarations } from './user-lines.js';
 import type { Config } from './config.js';
-import { hintFor, isVariable } from './file/hints.js';
+import { describeNewerDirectives, isNewerDirective, type Like } from './like.js';
+import { hintFor, isVariable, OTHER_LINES } from './file/hints.js';
 import { replaceLookAlikes, beforeValue, isUtf8, type LookAlike, lookAlikes } from './file/look-alikes.js';
 import { cText, type Directive, splitArguments } from './setting.js';
 import { expandShorthands, type Shorthands } from './shorthands.js';
@@ -34,7 +35,7 @@ export interface LoadFailure {
 }
 
 /** Deprecated directives. They are accepted and ignored if they have exactly one argument. */
-const DEPRECATED = [
+export const DEPRECATED = [
   'list-max-ziplist-entries',
   'list-max-ziplist-value',
   'lua-replicate-commands',
@@ -56,6 +57,8 @@ export class ConfigLoader {
   readonly notes: string[] = [];
   private inFile = false;
   private depth = 0;
+  private like: Like | null = null;
+  private readonly newerDirectives = new Set<string>();
   private line = { number: 0, text: '' };
   private readonly declarations: Declarations;
   private readonly loaded = new Set<Directive>();
@@ -71,8 +74,11 @@ export class ConfigLoader {
 
   /** Loads the file, stdin and `options`, which holds the command-line options as configuration lines. */
   load(file: string | null, withStandardInput: boolean, options: string, shorthands?: Shorthands): LoadFailure | null {
+    this.like = shorthands?.like ?? null;
     const failure =
       this.loadPart(file, withStandardInput, options) ?? (shorthands ? this.loadShorthands(shorthands) : null);
+    if (this.like && this.newerDirectives.size > 0)
+      this.notes.push(`WARNING: ${describeNewerDirectives(this.like, [...this.newerDirectives])}`);
     this.config.applyModuleArguments();
     if (this.config.managedService !== 'none') this.applyServiceDefaults();
     // `compat` may be on any line, so the profile is known only now.
@@ -220,6 +226,10 @@ export class ConfigLoader {
     if (name === 'rename-command' && args.length === 2) return this.renameCommand(args[0]!, args[1]!);
     if (name === 'user' && args.length >= 1) return this.declarations.validate(args) ?? keep(this.config.users, args);
     if (name === 'loadmodule' && args.length >= 1) return keep(this.config.modules, args);
+    if (this.like && isNewerDirective(this.like, name, () => [...this.config.names(), ...OTHER_LINES, ...DEPRECATED])) {
+      this.newerDirectives.add(name);
+      return null;
+    }
     if (name.includes('.'))
       return args.length === 0
         ? 'Module config specified without value'

@@ -10,8 +10,9 @@ import { X509Certificate } from 'node:crypto';
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { join } from 'node:path';
-import { isMissing, removeDurably, writeFiles } from '../durable-files.js';
+import { isDirectory, isMissing, removeDurably, writeFiles } from '../durable-files.js';
 import { hasService, defaultOf, isSecure, type Setting, valueIn } from '../../deploy/redis-conf.js';
+import { takenError } from '../up/own-files.js';
 import { withFile } from '../user-error.js';
 import { certify, makeAuthority } from './certificates.js';
 import { HOST_NAME, NAMED_NODES } from '../../deploy/host-name.js';
@@ -29,8 +30,34 @@ const HOSTS = ['localhost', '127.0.0.1', '::1'];
  */
 export const WITH_TLS: readonly Setting[] = tlsSettings('../tls/node.crt', '../tls/node.key', '../tls/ca.crt');
 
-function authorityIn(clusterDir: string): string {
-  return join(clusterDir, 'tls', 'ca.crt');
+function certificateIn(path: string): X509Certificate | null {
+  try {
+    return new X509Certificate(readFileSync(path));
+  } catch {
+    return null;
+  }
+}
+
+function isGenerated(path: string): boolean {
+  return certificateIn(path)?.issuer.includes(ISSUER) === true;
+}
+
+/** Returns the user's file or folder that new certificates would replace or join, or null if there is none. */
+export function foreignTlsPath(clusterDir: string): string | null {
+  const dir = join(clusterDir, 'tls');
+  if (!isDirectory(dir)) return existsSync(dir) ? dir : null;
+  const certificates = ['ca.crt', 'node.crt'].map((name) => join(dir, name));
+  if (certificates.some(isGenerated))
+    return certificates.find((path) => !isMissing(path) && !isGenerated(path)) ?? null;
+  const isLeftover = (name: string) => FILES.includes(name.replace(/\.new$/, '')) && isMissing(join(dir, name));
+  return withFile(dir, () => readdirSync(dir)).every(isLeftover) ? null : dir;
+}
+
+/** Throws unless `tls/` is free, or has a whole set of certificates that the nodes can use. */
+export function requireRoomForCertificates(clusterDir: string): void {
+  const foreign = foreignTlsPath(clusterDir);
+  const isComplete = () => !lacksCertificates(clusterDir) && certificateIn(join(clusterDir, 'tls', 'node.crt'));
+  if (foreign !== null && !isComplete()) throw takenError(foreign);
 }
 
 /** True if a node with this redis.conf has a certificate without IP addresses. See host-name.ts. */
@@ -61,10 +88,11 @@ export async function provideCertificates(
 ): Promise<boolean> {
   const dir = join(clusterDir, 'tls');
   const certificate = join(dir, 'node.crt');
-  const present = lacksCertificates(clusterDir) ? null : new X509Certificate(readFileSync(certificate));
-  const isGenerated = present?.issuer.includes(ISSUER) === true;
-  const isOtherKind = isGenerated && present.subjectAltName?.includes('IP Address:') === isNamed(config);
+  const present = lacksCertificates(clusterDir) ? null : certificateIn(certificate);
+  const isOtherKind = isGenerated(certificate) && present?.subjectAltName?.includes('IP Address:') === isNamed(config);
   if (present !== null && !isOtherKind && Date.parse(present.validTo) > nowMs + MONTH_MS) return false;
+  const foreign = foreignTlsPath(clusterDir);
+  if (foreign !== null) throw takenError(foreign);
   const hosts = isNamed(config)
     ? [HOST_NAME, valueIn(config, 'cluster-announce-hostname') || HOST_NAME]
     : [...HOSTS, hostname(), ...moreHosts];
@@ -87,13 +115,11 @@ export function lacksCertificates(clusterDir: string): boolean {
 /** Removes the generated certificates. With `--dir .`, the folder may be the user's. */
 export function removeCertificates(clusterDir: string): void {
   const dir = join(clusterDir, 'tls');
-  if (!existsSync(dir)) return;
-  try {
-    if (!new X509Certificate(readFileSync(authorityIn(clusterDir))).issuer.includes(ISSUER)) return;
-  } catch {
-    return;
-  }
-  for (const name of FILES) removeDurably(join(dir, name));
+  const [authority, key, certificate] = FILES.map((name) => join(dir, name)) as [string, string, string];
+  if (!isGenerated(authority) && !isGenerated(certificate)) return;
+  const isOwn = (path: string) => isMissing(path) || isGenerated(path);
+  if (isOwn(certificate)) for (const path of [key, certificate]) removeDurably(path);
+  if (isOwn(authority)) removeDurably(authority);
   if (readdirSync(dir).length === 0) removeDurably(dir);
 }
 

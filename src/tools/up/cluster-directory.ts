@@ -26,7 +26,7 @@ import { LOG_SUFFIXES } from '../../node/cluster/state-record.js';
 import { asFileError } from '../../server/file-error.js';
 import type { Login } from '../net/connection.js';
 import {
-  hasService,
+  needsOwnMark,
   configText,
   defaultOf,
   isSecure,
@@ -42,16 +42,23 @@ import {
   withSettings,
 } from '../../deploy/redis-conf.js';
 import { changeTogether, PENDING_CHANGE_FILE, type TextFile } from './pending-change.js';
+import { isFreeForNode, isOwn, isTaken, OWN_NAMES, removeOwn, requireFree, takenError } from './own-files.js';
 import { rebuildDescription } from './rebuilt-description.js';
 import { withIncludes } from './recovery/includes.js';
 import { sentinelConfig, serversOf } from '../sentinel/local.js';
 import { configuredPrimaryOf, replicaofFor } from './standalone.js';
 import { HOST_NAME } from '../../deploy/host-name.js';
-import { isNamed, lacksCertificates, removeCertificates, usesGeneratedCertificates } from '../tls/local.js';
+import {
+  foreignTlsPath,
+  isNamed,
+  lacksCertificates,
+  removeCertificates,
+  usesGeneratedCertificates,
+} from '../tls/local.js';
 import { type TlsClientOptions, tlsOf } from '../tls/secure.js';
 import { LOCALHOST } from '../../deploy/ports.js';
 import { orNull, UserError, withFile } from '../user-error.js';
-import type { ConfRecord } from './user-settings.js';
+import { type ConfRecord, userLinesOf } from './user-settings.js';
 import type { Shape } from '../../deploy/spec.js';
 
 export interface Member {
@@ -88,6 +95,8 @@ export interface ClusterDescription {
   readonly joining?: readonly string[];
   /** The `pathHash` of each place in which nodes were started. Releases up to 0.3.0 did not write this field. */
   readonly pathHashes?: readonly string[];
+  /** True if the directory had a .gitignore before the first start. Its content may equal that of ours. */
+  readonly keepsGitIgnore?: boolean;
 }
 
 export interface SeedRecord {
@@ -147,9 +156,9 @@ const OWN_FILES = [
   ...['proxy.conf', 'proxy.log', 'proxy.pid', PENDING_CHANGE_FILE],
 ];
 
-const SERVICE_FILES = ['rest.env', 'proxy.conf'];
+const SERVICE_FILES = ['rest.env', 'proxy.conf'] as const;
 /** Either of the two texts of `gitIgnoreFiles`, without lines that the user has added. */
-const OWN_GIT_IGNORE = /^\*\n$|^\/node-\[0-9\]\*\n(\/\S+\n)*\/pending-change\.json\n$/;
+const OWN_GIT_IGNORE = /^\*\n$|^\/node-\[0-9\]\*\n(\/\S+\n)*\/pending-change\.json\n(!\/\S+\n)*$/;
 
 const EMPTY = Symbol('empty file');
 
@@ -189,8 +198,11 @@ export class ClusterDirectory {
     return resolve(home, ...valuesIn(withIncludes(config, home) ?? config, 'dir'));
   }
 
+  /** Adds what a start must remember about the directory as it is now. */
   withCurrentPath(description: ClusterDescription): ClusterDescription {
-    return { ...description, pathHashes: [...new Set([...(description.pathHashes ?? []), this.identity.pathHash])] };
+    const pathHashes = [...new Set([...(description.pathHashes ?? []), this.identity.pathHash])];
+    const keepsGitIgnore = this.describe() === null && existsSync(join(this.path, '.gitignore'));
+    return { ...description, pathHashes, ...(keepsGitIgnore && { keepsGitIgnore }) };
   }
 
   hasDirOf(member: Member): boolean {
@@ -213,16 +225,22 @@ export class ClusterDirectory {
     const advice =
       found === EMPTY
         ? 'To rebuild it, each node needs a redis.conf with its port'
-        : "Correct it, or empty the file to have it rebuilt from the nodes' files";
+        : "Correct it, or empty the file to have it rebuilt from the nodes' files. " +
+          'If it belongs to another program, use another data directory';
     throw new UserError(`${join(this.displayPath, 'cluster.json')} is corrupt. ${advice}`);
   }
 
   /**
    * Returns a function that restores the present settings, so that a mistyped one does not outlast its start. That
-   * function also removes the directories of new members, unless `keepsData` is true.
+   * function also removes the directories of new members, unless `keepsData` is true. Throws if the user has a file
+   * with a name that every start needs.
    */
   checkpoint(members: readonly Member[]): (keepsData: boolean) => void {
-    const names = ['cluster.json', '.gitignore', ...SERVICE_FILES].map((name) => join(this.path, name));
+    requireFree(this.path, ['running.json', PENDING_CHANGE_FILE]);
+    const known = this.describe()?.members ?? [];
+    for (const member of members) if (!known.some(({ name }) => name === member.name)) this.requireFreeFor(member);
+    const services = SERVICE_FILES.filter((name) => !isTaken(this.path, name));
+    const names = ['cluster.json', '.gitignore', ...services].map((name) => join(this.path, name));
     // Before the first start, a member has a directory if the user has put a dump.rdb there.
     const states = (this.describe() === null ? members : []).flatMap((member) =>
       ['', ...LOG_SUFFIXES].map((suffix) => join(this.dirOf(member), `nodes.conf${suffix}`)),
@@ -240,16 +258,21 @@ export class ClusterDirectory {
     };
   }
 
+  private requireFreeFor(member: Member): void {
+    if (!withFile(this.dirOf(member), () => isFreeForNode(this.dirOf(member)))) throw takenError(this.dirOf(member));
+  }
+
   /** Deletes what `up` has written, and the directory if nothing else is in it. The nodes must have stopped. */
-  delete({ members }: ClusterDescription): void {
+  delete({ members, keepsGitIgnore }: ClusterDescription): void {
     const ignore = join(this.path, '.gitignore');
     withFile(this.path, () => {
       for (const member of members) this.removeDirOf(member);
       removeCertificates(this.path);
-      if (existsSync(ignore) && OWN_GIT_IGNORE.test(readFileSync(ignore, 'utf8'))) removeDurably(ignore);
+      if (!keepsGitIgnore && existsSync(ignore) && OWN_GIT_IGNORE.test(readFileSync(ignore, 'utf8')))
+        removeDurably(ignore);
       // cluster.json goes last, so that an interrupted deletion can be repeated.
-      for (const name of [...SERVICE_FILES, 'proxy.log', 'proxy.pid', PENDING_CHANGE_FILE, 'cluster.json'])
-        removeDurably(join(this.path, name));
+      for (const name of OWN_NAMES.toReversed()) removeOwn(this.path, name);
+      removeDurably(join(this.path, 'cluster.json'));
     });
     this.clearRunning();
   }
@@ -295,18 +318,28 @@ export class ClusterDirectory {
         ...settings,
       ]);
     });
-    await changeTogether(this.path, [...configs, this.descriptionFile(description), ...this.gitIgnoreFiles()]);
+    await changeTogether(this.path, [
+      ...configs,
+      this.descriptionFile(description),
+      ...this.gitIgnoreFiles(description),
+    ]);
   }
 
   /** Names our files if there are others, because `--dir .` must not hide a project. */
-  private gitIgnoreFiles(): TextFile[] {
+  private gitIgnoreFiles({ members }: ClusterDescription): TextFile[] {
     const path = join(this.path, '.gitignore');
     // The user empties the file to commit the directory.
     if (!isMissing(path) || statSync(path, { throwIfNoEntry: false })?.size === 0) return [];
-    const isOwn = (name: string) =>
+    const hasOwnName = (name: string) =>
       [...OWN_FILES, '.gitignore'].includes(name.replace(/\.new$/, '').replace(/-\d+$/, '-[0-9]*'));
     const names = existsSync(this.path) ? readdirSync(this.path) : [];
-    const patterns = names.every(isOwn) ? ['*'] : OWN_FILES.map((name) => `/${name}`);
+    const isUsers = (name: string): boolean =>
+      OWN_NAMES.some((own) => own === name && isTaken(this.path, own)) ||
+      (name === 'tls' && foreignTlsPath(this.path) !== null) ||
+      (/^(node|sentinel)-\d\S*$/.test(name) && !members.some((member) => member.name === name));
+    const exceptions = names.filter(isUsers).map((name) => `!/${name}`);
+    const isOurs = exceptions.length === 0 && names.every(hasOwnName);
+    const patterns = isOurs ? ['*'] : [...OWN_FILES.map((name) => `/${name}`), ...exceptions];
     return [{ path, content: `${patterns.join('\n')}\n`, mode: 0o666 }];
   }
 
@@ -352,6 +385,7 @@ export class ClusterDirectory {
   /** Writes `config` with the node's port and the settings as the node's redis.conf. Returns an undo function. */
   writeConfig(member: Member, config: string, settings: readonly Setting[]): () => void {
     const isNew = !this.hasDirOf(member);
+    if (isNew) this.requireFreeFor(member);
     const restoreConf = changeFile(this.configFile(member, config, settings));
     return isNew ? () => this.removeDirOf(member) : restoreConf;
   }
@@ -389,7 +423,7 @@ export class ClusterDirectory {
    */
   loginOf(description: ClusterDescription): Login {
     const { password, tlsFiles } = this.accessOf(description);
-    return { password, tls: tlsFiles && tlsOf(tlsFiles), hasService: hasService(this.firstConfig) };
+    return { password, tls: tlsFiles && tlsOf(tlsFiles), hasService: needsOwnMark(this.firstConfig) };
   }
 
   /** The redis.conf of the first node that has one, or ''. */
@@ -421,7 +455,7 @@ export class ClusterDirectory {
       return value ? resolve(this.dirOf(first), value) : null;
     };
     const users = fileOf('aclfile');
-    const password = passwordIn(users !== null && existsSync(users) ? `${conf}\n${readText(users)}` : conf) || null;
+    const password = passwordIn(users !== null && existsSync(users) ? `${conf}\n${userLinesOf(users)}` : conf) || null;
     if (!isSecure(conf)) return { password, tlsFiles: null };
     const [cacert, cacertdir] = [fileOf('tls-ca-cert-file'), fileOf('tls-ca-cert-dir')];
     const role = fileOf('tls-client-cert-file') === null ? 'tls' : 'tls-client';
@@ -479,7 +513,7 @@ export class ClusterDirectory {
 
   /** Removes running.json. Also removes the data directory if that leaves it empty. */
   clearRunning(): void {
-    rmSync(join(this.path, 'running.json'), { force: true });
+    if (isOwn(this.path, 'running.json')) rmSync(join(this.path, 'running.json'), { force: true });
     if (!isDirectory(this.path) || this.path === process.cwd() || readdirSync(this.path).length > 0) return;
     try {
       rmdirSync(this.path);

@@ -3,10 +3,11 @@
  * cluster, so pending-change.json holds the whole change until each file is on disk, and the next start completes it.
  */
 import { createHash } from 'node:crypto';
-import { existsSync, readFileSync, rmSync } from 'node:fs';
+import { readFileSync, rmSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import { type FileToWrite, isMissing, removeDurably, writeFiles, writeFilesSync } from '../durable-files.js';
 import { withFile } from '../user-error.js';
+import { isOwn, requireFree } from './own-files.js';
 
 export const PENDING_CHANGE_FILE = 'pending-change.json';
 
@@ -22,6 +23,7 @@ interface Change extends TextFile {
 
 export async function changeTogether(dir: string, files: readonly TextFile[]): Promise<void> {
   const path = join(dir, PENDING_CHANGE_FILE);
+  requireFree(dir, [PENDING_CHANGE_FILE]);
   const changes = files
     .map((file): Change => ({ ...file, path: relative(dir, file.path), replaces: hashOfFile(file.path) }))
     .filter(({ content, replaces }) => hashOf(content) !== replaces);
@@ -33,7 +35,7 @@ export async function changeTogether(dir: string, files: readonly TextFile[]): P
 /** A file that has been edited since keeps its content. */
 export function completeChange(dir: string): void {
   const path = join(dir, PENDING_CHANGE_FILE);
-  if (!existsSync(path)) return;
+  if (!isOwn(dir, PENDING_CHANGE_FILE)) return;
   const due = readChanges(path)
     .map((change) => ({ ...change, path: join(dir, change.path) }))
     .filter((change) => hashOfFile(change.path) === change.replaces);

@@ -7,13 +7,17 @@
  */
 import { createHash } from 'node:crypto';
 import { existsSync, readFileSync } from 'node:fs';
-import { dirname, relative, resolve } from 'node:path';
+import { dirname, join, relative, resolve } from 'node:path';
 import { moduleOfPath } from '../../base/modules.js';
 import { isLoopback } from '../../client/address.js';
 import { QUORUM_DIRECTIVES } from '../../client/durability.js';
+import { directiveNames } from '../../node/config/directive-names.js';
+import { linesOf as fileLinesOf } from '../../node/config/file/text.js';
+import { describeNewerDirectives, findLike, isNewerDirective, type Like } from '../../node/config/like.js';
+import { textOfBytes } from '../../base/raw-text.js';
 import { matching } from '../../server/config-env.js';
 import { asFileError } from '../../server/file-error.js';
-import { UserError } from '../user-error.js';
+import { orNull, UserError, withFile } from '../user-error.js';
 import type { ClusterDirectory } from './cluster-directory.js';
 import {
   argsOf,
@@ -21,6 +25,7 @@ import {
   defaultOf,
   inQuotes,
   lineOf,
+  passwordIn,
   type Setting,
   settingsIn,
   withReplicaPassword,
@@ -28,6 +33,7 @@ import {
 
 export interface UserSettings {
   readonly conf?: string | null;
+  readonly like?: Like | null;
   readonly settings: readonly Setting[];
   /** The directives that return to their defaults unless they are set again. `include` stands for the user's file. */
   readonly resets?: readonly string[];
@@ -38,6 +44,10 @@ export interface UserSettings {
 export interface ConfRecord {
   /** Relative to the data directory. */
   readonly paths: readonly string[];
+  /** The project's folder, relative to the data directory. Releases up to 0.9.0 did not write this field. */
+  readonly base?: string;
+  /** The image that the nodes imitate. It decides whether an unknown directive is an error. */
+  readonly like?: string;
   /** By directive name. */
   readonly hashes: Readonly<Record<string, string>>;
 }
@@ -54,6 +64,16 @@ interface UserConf {
 interface Directive {
   readonly setting: Setting;
   readonly origin: string;
+  /** The folder of the file that has the line. */
+  readonly folder: string;
+}
+
+/** The state of Redis while it reads a file, if it was started in the project's folder. */
+interface Reading {
+  readonly base: string;
+  /** The working directory, which each `dir` line changes. */
+  cwd: string;
+  readonly notes: string[];
 }
 
 /** Unlike a file that cannot be read, this also stops a start that only remembers the file. */
@@ -84,7 +104,7 @@ export function resolvedSettings(settings: readonly Setting[], serverCount: numb
 }
 
 /** A shell has removed the quotes around a path with spaces. */
-function pathIn(value: string): string {
+export function pathIn(value: string): string {
   return /^["']/.test(value) ? argsOf(value).join(' ') : value;
 }
 
@@ -93,8 +113,16 @@ function withAbsolutePath([name, value]: Setting, base: string): Setting {
 }
 
 /** Returns the directives of the files and their includes that apply to any node, and notes about the others. */
-export function readUserConf(paths: readonly string[]): UserConf {
-  const directives = paths.flatMap((path) => directivesOf(resolve(path), []));
+export function readUserConf(paths: readonly string[], base = paths.length > 0 ? projectFolder() : '.'): UserConf {
+  const reading: Reading = { base, cwd: base, notes: [] };
+  // Redis opens the other files when it has read every line.
+  const directives = paths
+    .flatMap((path) => directivesOf(resolve(path), [], reading))
+    .map((line) => {
+      const [name, value] = line.setting;
+      if (!READ_PATH.test(name) || pathIn(value) === '') return line;
+      return { ...line, setting: [name, inQuotes(locate(pathIn(value), line, reading, []))] as const };
+    });
   const all = directives.map(({ setting }) => setting);
   const argsFor = (name: string) => argsOf(all.findLast(([other]) => other === name)?.[1] ?? '');
   const is = (name: string, value: string) => argsFor(name)[0]?.toLowerCase() === value;
@@ -106,10 +134,81 @@ export function readUserConf(paths: readonly string[]): UserConf {
   const isExposed = !argsFor('bind').every((address) => isLoopback(address.replace(/^-/, '')));
   const advice = isExposed ? ' Only --bind opens the servers to other machines.' : '';
   return {
-    settings: [...withReplicaPassword(kept), ...(isTls ? links.map((name): Setting => [name, 'yes']) : [])],
-    notes: ignored.size === 0 ? [] : [`Ignoring ${[...ignored].join(', ')} in ${shown(paths)}.${advice}`],
+    settings: [
+      ...withReplicaPassword(withAclPassword(kept)),
+      ...(isTls ? links.map((name): Setting => [name, 'yes']) : []),
+    ],
+    notes: [
+      ...(ignored.size === 0 ? [] : [`Ignoring ${[...ignored].join(', ')} in ${shown(paths)}.${advice}`]),
+      ...reading.notes,
+    ],
     // A server stops at the first of two equal lines.
     origins: new Map(directives.toReversed().map(({ setting, origin }) => [lineOf(setting), origin])),
+  };
+}
+
+/** Returns the folder of the project's sextet.toml, or else the working directory. */
+function projectFolder(): string {
+  for (let folder = resolve('.'); ; folder = dirname(folder)) {
+    if (existsSync(join(folder, 'sextet.toml'))) return folder;
+    if (existsSync(join(folder, '.git')) || dirname(folder) === folder) return resolve('.');
+  }
+}
+
+/** Returns the file that Redis would open, and if that is missing, the one beside the file that names it. */
+function locate(name: string, { folder, origin }: Directive, reading: Reading, parents: readonly string[]): string {
+  const candidates = new Set([reading.cwd, folder, reading.base, '.'].map((from) => resolve(from, name)));
+  const isUsable = (path: string) => existsSync(path) && !parents.includes(path);
+  const found = [...candidates].filter((pattern) => pathsOf(pattern).length > 0 && pathsOf(pattern).every(isUsable));
+  const beside = resolve(folder, name);
+  if (found.indexOf(beside) > 0)
+    reading.notes.push(`${origin}: using ${shown(found.slice(0, 1))} as Redis would, and not ${shown([beside])}.`);
+  return found[0] ?? beside;
+}
+
+function pathsOf(pattern: string): readonly string[] {
+  return /[*?[]/.test(pattern) && !existsSync(pattern) ? matching(pattern) : [pattern];
+}
+
+/** Returns the users of an ACL file as redis.conf lines. That file has no quotes and no escapes. */
+export function userLinesOf(path: string): string {
+  const quoted = (word: string) => (/^\w+$/.test(word) ? word : inQuotes(textOfBytes(Buffer.from(word, 'latin1'))));
+  const lines = withFile(path, () => fileLinesOf(readFileSync(path)));
+  return lines
+    .map((line) =>
+      line
+        .split(/[ \t]+/)
+        .map(quoted)
+        .join(' '),
+    )
+    .join('\n');
+}
+
+/** Reads the rules of the default user in the settings and in their ACL file. A hashed password gives ''. */
+export function defaultUserOf(settings: readonly Setting[]): { password: string; isOff: boolean } {
+  const path = pathIn(settings.findLast(([name]) => name === 'aclfile')?.[1] ?? '');
+  // The server reports a file that cannot be read.
+  const users = [...settings, ...settingsIn((path && orNull(() => userLinesOf(path))) || '')];
+  const line = users.find(([name, value]) => name === 'user' && argsOf(value)[0] === 'default');
+  if (line === undefined) return { password: '', isOff: false };
+  const state = argsOf(line[1]).findLast((rule) => /^(on|off|reset)$/i.test(rule));
+  return { password: passwordIn(lineOf(line)), isOff: state?.toLowerCase() !== 'on' };
+}
+
+/** Repeats the password of an ACL file as `requirepass`, from which replicas, sentinels and the proxy get it. */
+export function withAclPassword(settings: readonly Setting[]): readonly Setting[] {
+  const password = settings.some(([name]) => name === 'aclfile') ? defaultUserOf(settings).password : '';
+  if (password === '') return settings;
+  return [...settings.filter(([name]) => name !== 'requirepass'), ['requirepass', inQuotes(password)]];
+}
+
+/** Leaves out the directives that only a release which is newer than the profile may have, and names them. */
+export function withoutNewer(settings: readonly Setting[], like: Like | null): Pick<UserConf, 'settings' | 'notes'> {
+  const isNewer = ([name]: Setting) => like !== null && isNewerDirective(like, name, directiveNames);
+  const names = [...new Set(settings.filter(isNewer).map(([name]) => name))];
+  return {
+    settings: settings.filter(([name]) => !names.includes(name)),
+    notes: like && names.length > 0 ? [describeNewerDirectives(like, names)] : [],
   };
 }
 
@@ -129,8 +228,8 @@ function shown(paths: readonly string[]): string {
   return paths.map((path) => relative('.', path)).join(', ');
 }
 
-function directivesOf(pattern: string, parents: readonly string[]): Directive[] {
-  const paths = /[*?[]/.test(pattern) && !existsSync(pattern) ? matching(pattern) : [pattern];
+function directivesOf(pattern: string, parents: readonly string[], reading: Reading): Directive[] {
+  const paths = pathsOf(pattern);
   if (paths.length === 0 && parents.length === 0) throw new UserError(`No file matches ${pattern}`);
   return paths.flatMap((path) => {
     if (parents.includes(path)) throw new UserError(`${path} includes itself`);
@@ -142,9 +241,10 @@ function directivesOf(pattern: string, parents: readonly string[]): Directive[] 
       const loneName = value === '' ? (argsOf(name)[0] ?? '') : '';
       if (/^[a-z][\w.-]*$/.test(loneName) && !MAY_LACK_VALUE.includes(loneName))
         throw new DirectiveError(`${origin}: ${loneName} has no value. Add one, or remove the line`);
-      if (name === 'include') return directivesOf(resolve(dirname(path), pathIn(value)), [...parents, path]);
-      const setting: Setting = READ_PATH.test(name) ? withAbsolutePath([name, value], dirname(path)) : [name, value];
-      return [{ setting, origin }];
+      const line: Directive = { setting: [name, value], origin, folder: dirname(path) };
+      if (name === 'dir') reading.cwd = resolve(reading.cwd, pathIn(value));
+      if (name !== 'include') return [line];
+      return directivesOf(locate(pathIn(value), line, reading, [...parents, path]), [...parents, path], reading);
     });
   });
 }
@@ -182,9 +282,10 @@ function confChangeOf(dir: ClusterDirectory, { conf, settings, resets, keepsConf
     const edited = Object.keys(before?.hashes ?? {});
     return { ...unchanged, settings: edited.map(defaultOf), record: undefined, edited };
   }
+  const base = given.length === 0 && before?.base !== undefined ? resolve(dir.path, before.base) : projectFolder();
   let file: UserConf;
   try {
-    file = readUserConf(paths);
+    file = readUserConf(paths, base);
   } catch (error) {
     if (given.length > 0 || !(error instanceof UserError) || error instanceof DirectiveError) throw error;
     return { ...unchanged, notes: [`${error.message}. The nodes keep the settings of their last start.`] };
@@ -203,7 +304,11 @@ function confChangeOf(dir: ClusterDirectory, { conf, settings, resets, keepsConf
       ...edited.filter((name) => !hashes.has(name)).map(defaultOf),
       ...file.settings.filter(([name]) => given.length > 0 || edited.includes(name)),
     ],
-    record: { paths: paths.map((path) => relative(dir.path, path)), hashes: Object.fromEntries(hashes) },
+    record: {
+      paths: paths.map((path) => relative(dir.path, path)),
+      base: relative(dir.path, base),
+      hashes: Object.fromEntries(hashes),
+    },
     notes: given.length > 0 ? file.notes : edited.length > 0 ? [`Applying the changes in ${shown(paths)}.`] : [],
     edited,
     origins: file.origins,
@@ -218,7 +323,8 @@ export function editedDirectives(dir: ClusterDirectory, options: UserSettings = 
 /** Returns the directives for a start. An option replaces the file's directive, except that modules add up. */
 export function userSettingsOf(dir: ClusterDirectory, options: UserSettings, serverCount: number): ConfChange {
   const change = confChangeOf(dir, options);
-  const given = withReplicaPassword(resolvedSettings(options.settings, serverCount));
+  const own = resolvedSettings(options.settings, serverCount);
+  const given = withReplicaPassword(own.some(([name]) => name === 'requirepass') ? own : withAclPassword(own));
   const keyOf = ([name, value]: Setting): string => {
     if (name === 'loadmodule') return `${name} ${moduleOfPath(argsOf(value)[0] ?? '')}`;
     return name === 'user' && argsOf(value)[0] === 'default' ? 'requirepass' : name;
@@ -226,6 +332,16 @@ export function userSettingsOf(dir: ClusterDirectory, options: UserSettings, ser
   const replaced = new Set([...given.map(keyOf), ...(dir.isDurable ? Object.keys(QUORUM_DIRECTIVES) : [])]);
   const resets = (options.resets ?? []).filter((name) => !change.settings.some(([other]) => other === name));
   const weaker = [...resets.filter((name) => name !== 'include').map(defaultOf), ...change.settings];
-  const settings = [...weaker.filter((setting) => !replaced.has(keyOf(setting))), ...given];
-  return { ...change, settings, origins: withOptionOrigins(change.origins, given) };
+  // The nodes keep the profile of an earlier --like, unless this start sets another.
+  const hasProfile = replaced.has('compat') || resets.includes('compat');
+  const like = options.like ?? (hasProfile ? null : findLike(dir.describe()?.conf?.like ?? ''));
+  const { settings, notes } = withoutNewer([...weaker.filter((one) => !replaced.has(keyOf(one))), ...given], like);
+  const { like: _, ...record } = change.record ?? { paths: [], hashes: {} };
+  return {
+    ...change,
+    settings,
+    record: change.record && { ...record, ...(like && { like: like.name }) },
+    notes: [...change.notes, ...notes],
+    origins: withOptionOrigins(change.origins, given),
+  };
 }
