@@ -152,8 +152,8 @@ export const notInCluster: Rule = (report) => {
   })(report);
 };
 
-/** A service with a single shard cannot have more primaries. */
-function hasFixedShape({ open }: ClusterReport): boolean {
+/** A service with a single shard cannot have more primaries, and its replica is only a port for reads. */
+export function hasFixedShape({ open }: ClusterReport): boolean {
   const services = open.map(({ info }) => field(info, SERVICE_FIELD));
   return services.some((service) => SERVICE_VALUES.includes(service) && serviceOf(service).isSingleShard);
 }

@@ -21,6 +21,7 @@ import {
   some,
   wrong,
 } from './finding.js';
+import { hasFixedShape } from './members.js';
 
 /** A replica is reported if its last ACK is older than this. A healthy replica sends REPLCONF ACK every second. */
 const LATE_ACK_S = 10;
@@ -148,6 +149,7 @@ export const withoutReplica: Rule = (report) => {
 
 /** The flag in CLUSTER NODES is also there if CONFIG is denied. A replica's own line is the most recent. */
 export const withoutCandidate: Rule = (report) => {
+  if (hasFixedShape(report)) return [];
   const all = [...report.topology.members.values(), ...report.topology.unqueried];
   return primariesOf(report).flatMap((primary) => {
     const replicas = all.filter(({ primaryId, flags }) => primaryId === primary.id && !flags.includes('fail'));
