@@ -6,6 +6,7 @@
  *
  * The login ends at the last `@`, so a password may contain `@`, `/`, `?` and `#` as they are.
  */
+import { percentDecoded } from '../base/raw-text.js';
 import { type Address, parseServerAddress } from '../client/address.js';
 import { LOCALHOST } from '../deploy/ports.js';
 import { booleanOf, UsageError } from './subcommand.js';
@@ -112,7 +113,7 @@ function parseLogin(login: string): ServerUrl['login'] {
   try {
     return {
       user: decodeURIComponent(login.slice(0, Math.max(colon, 0))) || null,
-      password: decodeURIComponent(login.slice(colon + 1)),
+      password: percentDecoded(login.slice(colon + 1)),
     };
   } catch {
     throw invalidAddress('write % as %25 in a user name or password');

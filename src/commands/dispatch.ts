@@ -99,9 +99,12 @@ export abstract class Dispatcher<S extends ConnectionSession> {
   }
 
   /** Looks up the command ID for each of the first `n` requests. */
-  prepare(reqs: readonly Request[], n: number, _session: S): void {
+  prepare(reqs: readonly Request[], n: number, session: S): void {
     const { table } = this;
     for (let k = 0; k < n; k++) reqs[k].command = k > 0 ? table.findAfter(reqs[k], reqs[k - 1]) : table.find(reqs[k]);
+    // The primary passes on what such a client has sent.
+    if (!session.ignoresRenames && !session.fromPrimary) return;
+    for (let k = 0; k < n; k++) if (reqs[k].command === UNKNOWN_COMMAND) reqs[k].command = table.findRenamed(reqs[k]);
   }
 
   /** Checks and runs one request whose command has been looked up. */

@@ -73,6 +73,8 @@ export interface ConnectionSession {
   readonly isReplica: boolean;
   /** True if the client is this node's primary. Commands from the primary skip the usual checks and get no reply. */
   readonly fromPrimary: boolean;
+  /** True for a connection with which sextet manages the node. It reaches renamed commands by their original names. */
+  readonly ignoresRenames?: boolean;
   /**
    * True while EXEC runs the queued commands. During that time, only MIGRATE may block, and each command must write
    * exactly one reply.

@@ -115,6 +115,8 @@ export class CommandTable<H = Handler> {
   private readonly docs = new Map<string, DocRow>();
   /** The lower-case names assigned by rename-command, or null if there are none. */
   private newNames: Map<string, number> | null = null;
+  /** The IDs of the renamed commands, by their original names. */
+  private readonly oldNames = new Map<string, number>();
 
   /**
    * Builds the table. A row without a handler is skipped, unless it is a container and one of its subcommands has a
@@ -199,10 +201,19 @@ export class CommandTable<H = Handler> {
     return this.lookUp(id + HIDDEN, buf, off[1], len[1]);
   }
 
-  /** Like `find`, but includes hidden commands. For commands from a primary, an AOF or a slot import. */
+  /** Like `find`, but includes hidden and renamed commands. For commands from a primary, an AOF or a slot import. */
   findAny(request: Request): number {
     const id = this.find(request);
-    return id >= 0 ? id : this.findHidden(request);
+    if (id >= 0) return id;
+    const renamed = this.findRenamed(request);
+    return renamed >= 0 ? renamed : this.findHidden(request);
+  }
+
+  /** Returns the ID of the renamed command whose original name a request has, or else UNKNOWN_COMMAND. */
+  findRenamed({ buf, off, len, argc }: Request): number {
+    if (this.newNames === null) return UNKNOWN_COMMAND;
+    const id = this.oldNames.get(lowerCase(buf, off[0], len[0])) ?? UNKNOWN_COMMAND;
+    return id < 0 || this.isContainer[id] === 0 || argc === 1 ? id : this.lookUp(id, buf, off[1], len[1]);
   }
 
   /** Looks up a full name such as `get`, `config` or `config|get`. Returns null if it is unknown. */
@@ -221,6 +232,7 @@ export class CommandTable<H = Handler> {
     const command = this.byName(from);
     if (command === null) return; // sextet does not have this command
     this.containers[command.id] = RENAMED;
+    this.oldNames.set(command.name, command.id);
     this.newNames ??= new Map();
     for (const [name, id] of this.newNames) if (id === command.id) this.newNames.delete(name);
     if (to.length > 0) this.newNames.set(lowerCase(to, 0, to.length), command.id);

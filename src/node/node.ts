@@ -22,6 +22,7 @@ import { Administration } from './admin/administration.js';
 import { Blocking } from './blocking/blocking.js';
 import { Client, type ClientOwner } from './client.js';
 import type { Connection } from './connections/base-client.js';
+import { startsWithMark } from '../base/services/own-connection.js';
 import { isLocal } from './connections/clients.js';
 import type { Config } from './config/config.js';
 import { watchClusterConfig, NodeCluster } from './cluster/api.js';
@@ -275,6 +276,8 @@ export class Node extends RespServer<Client, Handler> implements ClientOwner, Cl
     if (client.peerChannel !== null)
       return client.peerChannel.receive(this.requestHandler.readBuffer.subarray(0, length));
     this.service?.beforeRead(client, length);
+    if (client.receivedBytes === 0 && this.config.liftsRenames && isLocal(client))
+      client.ignoresRenames ||= startsWithMark(this.requestHandler.readBuffer.subarray(0, length));
     super.serveRead(client, length);
   }
 

@@ -15,10 +15,11 @@ import type { Startup } from './start/startup.js';
 
 export function realConfigEnv(
   knowsCommand: (name: string) => boolean,
-  { inputs, like }: Startup = { inputs: new OneTimeInputs(), like: undefined },
+  { inputs, like, hasLauncher = false }: Startup = { inputs: new OneTimeInputs(), like: undefined },
 ): ConfigEnv {
   return {
     like,
+    hasLauncher,
     cwd: () => process.cwd(),
     chdir: (dir) => errorOf(() => process.chdir(dir)),
     read(path) {

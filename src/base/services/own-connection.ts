@@ -9,3 +9,10 @@ export const OWN_CONNECTION_MARK = '\r\n\n\r\n\r\n\n\n\r\n';
 
 /** The field in INFO that names the service. A tool that sees it without having sent the mark connects again. */
 export const SERVICE_FIELD = 'sextet_managed_service';
+
+/** Like `SERVICE_FIELD`, for a node of `sextet up` that exempts marked local connections from `rename-command`. */
+export const RENAMES_FIELD = 'sextet_renamed_commands';
+
+export function startsWithMark(bytes: Buffer): boolean {
+  return bytes.toString('latin1', 0, OWN_CONNECTION_MARK.length) === OWN_CONNECTION_MARK;
+}

@@ -6,6 +6,8 @@ import { portsFrom } from '../../deploy/ports.js';
 import { NO_MODULES, NO_RELEASE, NO_SERVICE, type Setting } from '../../deploy/redis-conf.js';
 import { type DeploymentSpec, sentinelCountOf, wantsProxy, wantsRest } from '../../deploy/spec.js';
 import { sentinelsOf, serversOf } from '../../tools/sentinel/local.js';
+import { requireRoomForCertificates } from '../../tools/tls/local.js';
+import { PROXY_FILES, requireFree } from '../../tools/up/own-files.js';
 import type { StartOptions } from '../../tools/up/cluster.js';
 import {
   type Applied,
@@ -68,6 +70,8 @@ export function jobOf(
   if (options.like === null && !options.resets.includes('managed-service')) checkProxy(options, dir);
   checkDurability(options, dir);
   checkRestOptions(options, dir);
+  if (wantsProxy(options)) requireFree(dir.path, PROXY_FILES);
+  if (options.tls) requireRoomForCertificates(dir.path);
   checkSeed(options);
   // The first table gets a default port that several want, whichever starts sooner.
   const defaults = earlier

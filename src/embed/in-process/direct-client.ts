@@ -67,6 +67,7 @@ export class DirectClient implements Connection {
     this.local = `127.0.0.1:${node.config.port || node.config.tlsPort}`;
     this.client = isAdmin && node.acceptUndisturbed ? node.acceptUndisturbed(this) : node.accept(this);
     if (this.client !== null) this.client.isOwn = true;
+    if (this.client !== null) this.client.ignoresRenames = isAdmin;
     const { users, aclContext } = node.access;
     const mayRunAll = isAdmin || !users.default.enabled;
     this.client?.setUser(mayRunAll ? User.unrestricted('default', aclContext) : users.default, true);

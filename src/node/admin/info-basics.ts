@@ -3,7 +3,7 @@
  *
  * The compiler and event loop fields describe sextet and Node.js, so they have different values than in Redis.
  */
-import { SERVICE_FIELD } from '../../base/services/own-connection.js';
+import { RENAMES_FIELD, SERVICE_FIELD } from '../../base/services/own-connection.js';
 import { SEXTET_VERSION } from '../../base/version.js';
 import type { Node } from '../node.js';
 import type { Field } from './info.js';
@@ -21,6 +21,7 @@ export function serverFields(node: Node): readonly Field[] {
     ['server_name', 'sextet'],
     ['sextet_version', SEXTET_VERSION],
     ...(config.managedService === 'none' ? [] : [[SERVICE_FIELD, config.managedService] satisfies Field]),
+    ...(config.liftsRenames ? [[RENAMES_FIELD, config.renamedCommands.length] satisfies Field] : []),
     ['redis_git_sha1', '00000000'],
     ['redis_git_dirty', 0],
     ['redis_build_id', 0],

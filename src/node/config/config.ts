@@ -57,6 +57,7 @@ const Fields = class {} as new () => ConfigFields;
 export class Config extends Fields {
   /** Absolute path of the file that CONFIG REWRITE writes. */
   file: string | null = null;
+  private readonly hasLauncher: boolean;
   /**
    * The arguments of the `user` lines. These and the lines in the next three fields are not in the directive table, so
    * they are stored for other modules to interpret.
@@ -80,7 +81,7 @@ export class Config extends Fields {
   private readonly hooks = new Map<Act, ConfigHook>();
   private readonly listeners: ((names: readonly string[]) => void)[] = [];
 
-  constructor(env: Pick<ConfigEnv, 'cwd' | 'chdir' | 'cpuCount' | 'modules'>) {
+  constructor(env: Pick<ConfigEnv, 'cwd' | 'chdir' | 'cpuCount' | 'modules' | 'hasLauncher'>) {
     super();
     this.workingDir = {
       cwd: () => byteString(env.cwd()),
@@ -88,12 +89,18 @@ export class Config extends Fields {
     };
     this.builtinModules = env.modules;
     this.cpuCount = env.cpuCount;
+    this.hasLauncher = env.hasLauncher === true;
     this.directives = makeDirectives(this.workingDir, env.modules);
     const fields: PropertyDescriptorMap = {};
     for (const { field, setting } of this.directives.values())
       fields[field] = { value: setting.field(), writable: true, enumerable: true };
     // Define all fields in one call. Adding 180 fields one by one would put the object in V8's slow dictionary mode.
     Object.defineProperties(this, fields);
+  }
+
+  /** True if the launcher's tools may use renamed commands. A server that the user runs makes no such exception. */
+  get liftsRenames(): boolean {
+    return this.hasLauncher && this.renamedCommands.length > 0;
   }
 
   get profile(): Profile {

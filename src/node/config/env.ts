@@ -30,6 +30,8 @@ export interface ConfigEnv {
   readonly modules: readonly BuiltinModule[];
   /** The value of SEXTET_LIKE, which is the default of `--like`. */
   readonly like?: string | undefined;
+  /** True for a node that `sextet up` or the API has started as a process. */
+  readonly hasLauncher?: boolean;
   /** Set for a sentinel, which accepts `sentinel` lines and has its own commands and default values. */
   readonly sentinel?: {
     readonly groups: readonly CommandGroup<unknown>[];

@@ -72,6 +72,7 @@ export class BaseClient implements ConnectionSession, Recipient {
   private hasAuthenticated = true;
   /** True for a connection of the embedded API, which the rules of a managed service do not bind. */
   isOwn = false;
+  ignoresRenames = false;
   noEvict = false;
   replies: ConnectionSession['replies'] = 'on';
   libraryName = '';

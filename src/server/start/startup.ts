@@ -9,6 +9,8 @@ export interface Startup {
   readonly inputs: OneTimeInputs;
   /** The default of `--like`. */
   readonly like: string | undefined;
+  /** True if a launcher of sextet has started the process. */
+  readonly hasLauncher?: boolean;
 }
 
 export function readStartup(): Startup {
@@ -18,6 +20,7 @@ export function readStartup(): Startup {
   const like = process.env.SEXTET_LIKE;
   return {
     inputs: new OneTimeInputs(IS_IN_BACKGROUND ? readFileSync(0, 'utf8') : undefined),
+    hasLauncher: NODE_VARIABLE in process.env,
     like: like && !isManaged() ? like : undefined,
   };
 }

@@ -8,7 +8,7 @@
  *   detach     ends the decoding; the caller then pulls bytes with `read`, for a replication stream or RESP3
  */
 import type { Timer } from '../../base/host.js';
-import { OWN_CONNECTION_MARK, SERVICE_FIELD } from '../../base/services/own-connection.js';
+import { OWN_CONNECTION_MARK, RENAMES_FIELD, SERVICE_FIELD } from '../../base/services/own-connection.js';
 import type { Address } from '../../client/address.js';
 import { type Fields, parseInfo } from '../../client/info.js';
 import { encodeRequest } from '../../resp/encode-request.js';
@@ -32,7 +32,7 @@ export interface Login {
   readonly user?: string | null;
   readonly password: string | null;
   readonly tls: Tls | null;
-  /** True if the server is known to be a sextet node that imitates a managed service. See `markAsOwn`. */
+  /** True if the server is a sextet node that imitates a managed service or has renamed commands. See `markAsOwn`. */
   readonly hasService?: boolean;
   /** True if the tool stands in for a user's client, such as redis-cli, so that such a node's rules must bind it. */
   readonly isUserClient?: boolean;
@@ -356,7 +356,7 @@ export class Connection<Where extends ServerAddress = Address> {
 
 /** True if a tool must connect again with `hasService`, because INFO shows that a service's rules bind it. */
 export function needsMark({ hasService, isUserClient }: Login, info: Fields): boolean {
-  return !hasService && !isUserClient && info.has(SERVICE_FIELD);
+  return !hasService && !isUserClient && (info.has(SERVICE_FIELD) || info.has(RENAMES_FIELD));
 }
 
 /** Returns the arguments of AUTH, or null if there is no need to log in. */

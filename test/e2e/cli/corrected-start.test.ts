@@ -50,7 +50,7 @@ const CASES: [wrong: string, right: string, reason: RegExp, kinds?: Kind[]][] = 
   ['--config aclfile=typo.acl',          '--config aclfile=users.acl',       /typo\.acl/],
   ['--config aclfile=locked.acl',        '--password secret',                /denies access/],
   ['--config include=typo.conf',         '--config include=good.conf',       /typo\.conf/],
-  ['--config include=no-info.conf',      '--config include=good.conf',       /CLUSTER/i, ['cluster']],
+  ['--seed typo.redis',                  '--seed seed.redis',                /typo\.redis/],
   ['--conf typo.conf',                   '--conf good.conf',                 /typo\.conf/],
   ['--conf bad.conf',                    '--conf good.conf',                 /maxmemory/],
   ['--conf loop.conf',                   '--conf good.conf',                 /includes itself/],
@@ -68,7 +68,7 @@ const FILES = {
   'good.conf': 'port 6379\ndir /data\nrequirepass secret\n',
   'bad.conf': 'requirepass other\nmaxmemory plenty\n',
   'loop.conf': 'include loop.conf\n',
-  'no-info.conf': 'rename-command CLUSTER ""\n',
+  'seed.redis': 'SET seeded 1\n',
   'users.acl': 'user default on nopass ~* &* +@all\n',
   'locked.acl': 'user default off\n',
 };
