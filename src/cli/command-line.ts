@@ -199,7 +199,8 @@ function programHelp(): string {
 const SYNONYMS: Readonly<Record<string, readonly string[]>> = {
   up: ['start', 'restart', 'create', 'serve', 'server'],
   down: ['stop', 'shutdown', 'kill'],
-  status: ['ps', 'ls', 'list', 'info'],
+  status: ['ps', 'info'],
+  ls: ['list'],
   exec: ['run'],
   cli: ['connect', 'shell', 'repl', 'redis-cli'],
   doctor: ['check', 'fix'],

@@ -1,12 +1,13 @@
 /** Options and limits that several subcommands share. */
 import { DURABILITY_MODES } from '../client/durability.js';
 import { expandModules, MODULE_NAMES, parseModules, type LoadableModuleName } from '../base/modules.js';
+import { DEFAULT_DIR } from '../deploy/defaults.js';
 import { parseSetting, type Setting } from '../deploy/redis-conf.js';
 import { UserError } from '../tools/user-error.js';
 import { PROFILE_NAMES } from '../base/profiles.js';
 import { choiceOption, flagOption, stringOption, UsageError, withDefault } from './subcommand.js';
 
-export const DEFAULT_DIR = 'sextet-data';
+export { DEFAULT_DIR };
 export const PORT_RANGE = { min: 0, max: 65_535 };
 
 export const DIR_OPTION = withDefault(

@@ -11,11 +11,19 @@ import { membersThatLeft } from '../tools/up/recovery/nodes-conf.js';
 import { inspectionEntryOf } from '../tools/net/entry.js';
 import { LOCALHOST } from '../deploy/ports.js';
 import { type DiscoveredNode, isRunning, discoverNodes } from '../tools/running/discovery.js';
+import { orphansOf } from '../tools/running/orphans.js';
 import { counted, UserError } from '../tools/user-error.js';
 import { pause } from '../tools/wait.js';
 import { NO_COLOR_OPTION, PORT_RANGE } from './common-options.js';
 import { credentialsOf, isAddress, locationOf, namedServers, SERVER_OPTIONS } from './endpoints.js';
-import { developmentServer, directoryOf, endpointOf, execServers, withKnownSettings } from './servers.js';
+import {
+  describeRemoved,
+  developmentServer,
+  directoryOf,
+  endpointOf,
+  execServers,
+  withKnownSettings,
+} from './servers.js';
 import { flagOption, GIVEN, integerOption, type ParsedOptions, type Subcommand, UsageError } from './subcommand.js';
 import { currentShell, formatCommand } from './cluster/shell-command.js';
 import { printable } from './key-text.js';
@@ -77,6 +85,8 @@ async function inspect(options: DoctorOptions, terminal: Terminal, root: string)
     return examine([...endpoints, await endpointOf(await developmentServer(clusterDir, options, root))], terminal);
   const description = clusterDir.describe();
   if (!description) {
+    const orphans = await orphansOf(clusterDir.path);
+    if (orphans.length > 0) throw new UserError(describeRemoved(clusterDir, orphans.length, root));
     throw new UserError(
       `No cluster found in ${clusterDir.displayPath}. Specify a directory, a port (7000) or an address (10.0.0.1:7000).`,
     );

@@ -7,16 +7,18 @@ import { basename } from 'node:path';
 import { isDirectory } from '../tools/durable-files.js';
 import { stopIfIdle } from '../embed/dev/join.js';
 import { ClusterDirectory } from '../tools/up/cluster-directory.js';
+import { hasDeployment } from '../tools/running/deployments.js';
 import { deleteDeployment, stopDeployment } from '../tools/running/down.js';
 import { describeKilled } from '../tools/running/stop.js';
 import { counted, UserError } from '../tools/user-error.js';
 import { currentShell, formatCommand } from './cluster/shell-command.js';
 import { DEFAULT_DIR, DIR_OPTION, NO_COLOR_OPTION } from './common-options.js';
 import { FILE_NAME } from './deployment/file.js';
-import { noDeploymentArgs, selectionOf, straysOf } from './deployment/selection.js';
+import { noDeploymentArgs, selectionOf } from './deployment/selection.js';
+import { straysOf } from './deployment/strays.js';
 import { stopLocalProxy } from './proxy/local.js';
-import { directoryOf, mentionDevelopment, mentionStrays } from './servers.js';
-import { flagOption, type ParsedOptions, type Subcommand } from './subcommand.js';
+import { mentionDevelopment, mentionStrays, plainDirectoryOf } from './servers.js';
+import { flagOption, GIVEN, type ParsedOptions, type Subcommand } from './subcommand.js';
 import type { Terminal } from './terminal.js';
 
 const OPTIONS = {
@@ -41,36 +43,43 @@ export const downCommand: Subcommand<typeof OPTIONS> = {
 
 async function runDown(options: DownOptions, terminal: Terminal, root: string): Promise<number> {
   const selection = selectionOf(options);
-  if (selection === undefined) {
-    const dir = directoryOf(options);
-    if (dir.isDevelopment && options.deletes)
-      throw new UserError(`${dir.displayPath} belongs to a development server. --delete is only for the data of "up".`);
-    if (dir.isDevelopment) return stopDevelopment(dir, terminal);
-    mentionDevelopment('down', options, terminal, root);
-    mentionStrays(options, terminal, root);
-    return stop(dir, '', options.deletes, terminal);
-  }
-  if (selection.problem && options.args.length > 0) throw selection.problem;
+  if (selection?.problem && options.args.length > 0) throw selection.problem;
   // One deployment that cannot stop must not keep the others running.
   const failed = (error: unknown): number => {
     if (!(error instanceof UserError)) throw error;
     terminal.printError(`sextet: ${error.message}`);
     return 1;
   };
+  // A --dir that holds a deployment means only that one.
+  const isOne = selection === undefined && options[GIVEN].has('dir') && hasDeployment(options.dir);
+  const strays = isOne ? [] : straysOf(options);
   const codes = [0];
-  for (const { name, options: own } of selection.deployments)
+  if (selection === undefined) codes.push(await stopPlain(options, strays.length > 0, terminal, root).catch(failed));
+  for (const { name, options: own } of selection?.deployments ?? [])
     codes.push(await stop(new ClusterDirectory(own.dir), `[${name}] `, options.deletes, terminal).catch(failed));
   // Their data may be all that is left of a table that was renamed by mistake.
-  for (const dir of straysOf(options)) {
+  for (const { dir } of strays) {
     codes.push(await stop(dir, '', false, terminal).catch(failed));
+    if (selection?.problem || !hasDeployment(dir.path) || !(selection || options.deletes)) continue;
     const command = formatCommand(currentShell(root), 'down --delete', dir.path, true);
-    if (!selection.problem)
-      terminal.printError(`${FILE_NAME} has no table for ${dir.displayPath}. "${command}" deletes it.`);
+    const reason = selection ? `${FILE_NAME} has no table for` : `There is no ${FILE_NAME} for`;
+    terminal.printError(`${reason} ${dir.displayPath}. "${command}" deletes it.`);
   }
+  if (selection === undefined) return Math.max(...codes);
   if (selection.problem) throw selection.problem;
   if (options.deletes && basename(selection.parent) === DEFAULT_DIR && isEmpty(selection.parent))
     rmdirSync(selection.parent);
   return Math.max(...codes);
+}
+
+async function stopPlain(options: DownOptions, hasStrays: boolean, terminal: Terminal, root: string): Promise<number> {
+  const dir = plainDirectoryOf(options);
+  if (dir.isDevelopment && options.deletes)
+    throw new UserError(`${dir.displayPath} belongs to a development server. --delete is only for the data of "up".`);
+  if (dir.isDevelopment) return stopDevelopment(dir, terminal);
+  mentionDevelopment('down', options, terminal, root);
+  if (options[GIVEN].has('dir') && hasDeployment(dir.path)) mentionStrays(options, terminal, root);
+  return hasStrays && !hasDeployment(dir.path) ? 0 : stop(dir, '', options.deletes, terminal);
 }
 
 function isEmpty(path: string): boolean {

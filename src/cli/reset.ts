@@ -30,7 +30,7 @@ export const resetCommand: Subcommand<typeof OPTIONS> = {
     'Replace all keys and functions of a running deployment with those of its seed, and give each shard its first ' +
     'primary again. Without a seed, delete them. The nodes keep their ports.',
   options: OPTIONS,
-  examples: ['reset', 'reset cache', 'reset --dir my-data'],
+  examples: ['reset', 'reset --dir my-data'],
   run: runReset,
 };
 

@@ -1,27 +1,29 @@
 /**
  * Decides which server a subcommand connects to. The first of these applies:
  *
- *    an address ─▶ --dir ─▶ the surrounding `sextet exec` ─▶ the subcommand's own default ─▶ the data directory
+ *    an address ─▶ --dir ─▶ the surrounding `sextet exec` ─▶ the project's servers ─▶ the subcommand's own default
  *
- * With sextet.toml, the name of a deployment counts as its --dir, and the file replaces the last two steps.
+ * With sextet.toml, the name of a deployment counts as its --dir. A project whose servers are stopped does not get the
+ * default, because another project may be listening there.
  *
  * REDIS_URL is never read, because it may name a production server.
  */
 import { existsSync, realpathSync } from 'node:fs';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { type Address, isLoopback } from '../client/address.js';
 import { fieldOf } from '../client/info.js';
 import { runningSettings } from '../embed/dev/join.js';
 import { findDevDirectory } from '../embed/dev/location.js';
+import type { Settings } from '../embed/dev/settings.js';
 import { SextetError } from '../embed/error.js';
 import { primariesOf } from '../tools/admin/operations.js';
 import { describeSplit } from '../tools/admin/replication-topology.js';
 import { type LocalTarget, openServer, withSurvey } from '../tools/admin/survey.js';
 import { ClusterDirectory, DEFAULT_DEV_DIR, isCode } from '../tools/up/cluster-directory.js';
-import { acceptsConnections, type Endpoint } from '../tools/net/access.js';
+import type { Endpoint } from '../tools/net/access.js';
 import { entryOf } from '../tools/net/entry.js';
-import { isAlive } from '../tools/up/launch.js';
 import { LOCALHOST } from '../deploy/ports.js';
+import { deploymentOn, hasDeployment } from '../tools/running/deployments.js';
 import { discoverNodes, isRunning } from '../tools/running/discovery.js';
 import { orphansOf } from '../tools/running/orphans.js';
 import { PRIMARY_NAME, sentinelsOf } from '../tools/sentinel/local.js';
@@ -38,9 +40,10 @@ import {
   serverAt,
 } from './endpoints.js';
 import { FILE_NAME } from './deployment/file.js';
-import { projectOf } from './deployment/project.js';
-import { onlyDirectoryOf, selectionOf, straysOf } from './deployment/selection.js';
-import { GIVEN } from './subcommand.js';
+import { foldersFrom, isRepository, projectOf } from './deployment/project.js';
+import { onlyDirectoryOf, selectionOf } from './deployment/selection.js';
+import { straysOf } from './deployment/strays.js';
+import { GIVEN, UsageError } from './subcommand.js';
 import type { Terminal } from './terminal.js';
 
 type DirOptions = Pick<ServerOptions, 'dir' | typeof GIVEN>;
@@ -51,7 +54,7 @@ const OWN_HOSTS = [LOCALHOST, '::1', 'localhost'];
 export interface Preferences {
   /** Selects the cluster if `sextet exec` has started several deployments. */
   readonly prefersCluster?: boolean;
-  /** The subcommand's own default. The data directory is used only if nothing listens there. */
+  /** The subcommand's own default. It applies only if the project has no servers. */
   readonly defaultAddress?: Address;
 }
 
@@ -66,18 +69,50 @@ export async function resolveServer(
   const inherited = (prefersCluster && (await execCluster(options))) || execServers(options)[0];
   if (inherited !== undefined) return inherited;
   const dir = directoryOf(options, prefersCluster);
-  if (defaultAddress !== undefined && !options[GIVEN].has('dir') && !selectionOf(options)) {
-    if (!existsSync(dir.path) || (await acceptsConnections(defaultAddress, null)))
-      return withKnownSettings(serverAt([defaultAddress], options), options);
+  const hasOwn = !hasDefaultDir(options) || selectionOf(options) || existsSync(dir.path) || hasDeployment(dir.path);
+  if (defaultAddress !== undefined && !hasOwn) {
+    refuseOtherProject(defaultAddress, projectOf(options));
+    return withKnownSettings(serverAt([defaultAddress], options), options);
   }
   if (dir.isDevelopment) return developmentServer(dir, options, root);
   return withFlags(await localServer(await localTarget(dir, root), root), options);
 }
 
-/** Returns the data directory, or the default development directory if the project has only that. */
+/** After `down --delete`, nothing shows that a folder had servers of its own. */
+function refuseOtherProject({ port }: Address, folder: string | undefined): void {
+  const other = deploymentOn(port)?.deployment;
+  if (other === undefined || folder === undefined) return;
+  const parent = dirname(other.dir.path);
+  if (foldersFrom(folder).includes(other.folder ?? foldersFrom(parent).find(isRepository) ?? parent)) return;
+  throw new UserError(
+    `This folder has no servers, and port ${port} belongs to ${other.dir.path}. To use that server, add --port ${port}.`,
+  );
+}
+
+/** Returns the directory of the one deployment that a command means. */
 export function directoryOf(options: DirOptions, prefersCluster = false): ClusterDirectory {
   const selection = selectionOf(options);
   if (selection !== undefined) return onlyDirectoryOf(selection, prefersCluster);
+  const all = directoriesOf(options).map(({ dir }) => dir);
+  const clusters = all.length > 1 && prefersCluster ? all.filter((dir) => !dir.describe()?.standalone) : [];
+  const [only, ...others] = clusters.length > 0 ? clusters : all;
+  if (others.length === 0) return only!;
+  const paths = all.map(({ displayPath }) => displayPath).join(', ');
+  throw new UsageError(
+    `There is no ${FILE_NAME}, and the project has several deployments. Give one as --dir: ${paths}`,
+  );
+}
+
+/** Without sextet.toml, returns the data directory. If that has no deployment, returns those of an earlier file. */
+export function directoriesOf(options: DirOptions): { readonly name?: string; readonly dir: ClusterDirectory }[] {
+  const dir = plainDirectoryOf(options);
+  const strays = dir.isDevelopment || hasDeployment(dir.path) ? [] : straysOf(options);
+  const running = strays.filter(({ isRunning }) => isRunning);
+  return running.length > 0 ? running : [{ dir }];
+}
+
+/** Returns the data directory, or the default development directory if the project has only that. */
+export function plainDirectoryOf(options: DirOptions): ClusterDirectory {
   const development = developmentDirOf(options);
   const isMeant = hasDefaultDir(options)
     ? !existsSync(options.dir) && !existsSync(join(development.path, '..', DEFAULT_DIR))
@@ -97,7 +132,7 @@ function hasDefaultDir(options: DirOptions): boolean {
 /** Returns the development directory if a subcommand that is given `named` uses it, otherwise null. */
 export function developmentOf(named: Server | null, options: ServerOptions): ClusterDirectory | null {
   const dir =
-    named === null && execServers(options).length === 0 && !selectionOf(options) ? directoryOf(options) : null;
+    named === null && execServers(options).length === 0 && !selectionOf(options) ? plainDirectoryOf(options) : null;
   return dir?.isDevelopment ? dir : null;
 }
 
@@ -113,23 +148,28 @@ export function refuseDevelopment(named: Server | null, options: ServerOptions, 
 
 /** In a project with both directories, names the one that the subcommand does not use. */
 export function mentionDevelopment(command: string, options: DirOptions, terminal: Terminal, root: string): void {
-  if (!hasDefaultDir(options) || selectionOf(options) || directoryOf(options).isDevelopment) return;
+  if (!hasDefaultDir(options) || selectionOf(options) || plainDirectoryOf(options).isDevelopment) return;
   const { isDevelopment, path } = developmentDirOf(options);
   if (isDevelopment)
     terminal.printError(`For the development server, run "${formatCommand(currentShell(root), command, path)}".`);
 }
 
 /** Names the running deployments whose table was removed or renamed. They still hold their ports. */
-export function mentionStrays(options: DirOptions, terminal: Terminal, root: string): void {
-  for (const dir of selectionOf(options)?.problem ? [] : straysOf(options)) {
-    if (!Object.values(dir.running()?.pids ?? {}).some(isAlive)) continue;
+export function mentionStrays(
+  options: DirOptions,
+  terminal: Terminal,
+  root: string,
+  shown: readonly ClusterDirectory[] = [],
+): void {
+  for (const { dir, isRunning } of selectionOf(options)?.problem ? [] : straysOf(options)) {
+    if (!isRunning || shown.some(({ path }) => path === dir.path)) continue;
     const down = formatCommand(currentShell(root), 'down', dir.path, true);
     terminal.printError(`${dir.displayPath} is running, but has no table in ${FILE_NAME}. "${down}" stops it.`);
   }
 }
 
 /** The settings file alone is not enough, because another server may have taken the port of a stopped one. */
-export async function developmentServer(dir: ClusterDirectory, options: ServerOptions, root: string): Promise<Server> {
+export async function runningDevelopment(dir: ClusterDirectory, root: string): Promise<Settings> {
   const path = dir.isDevelopment ? realpathSync.native(dir.path) : dir.path; // it may be deleted during --watch
   const running = await runningSettings(path).catch((error) => {
     throw error instanceof SextetError ? new UserError(error.message) : error;
@@ -140,7 +180,11 @@ export async function developmentServer(dir: ClusterDirectory, options: ServerOp
       `The development server in ${dir.displayPath} is not running. Start your application, or put "${exec} --" before this command.`,
     );
   }
-  const { port, password = null } = running;
+  return running;
+}
+
+export async function developmentServer(dir: ClusterDirectory, options: ServerOptions, root: string): Promise<Server> {
+  const { port, password = null } = await runningDevelopment(dir, root);
   return withFlags(serverAt([{ host: LOCALHOST, port }], { ...NO_SETTINGS, password }), options);
 }
 
@@ -280,8 +324,10 @@ export async function localTarget(dir: ClusterDirectory, root: string): Promise<
       `No cluster found in ${dir.displayPath}. Run "${command('up')}" to create one, or use --dir to specify another directory.`,
     );
   }
-  const nodes = counted(orphans.length, 'node is', 'nodes are');
-  throw new UserError(
-    `${dir.displayPath} was removed, but ${nodes} still running. Run "${command('down')}" to clean up.`,
-  );
+  throw new UserError(describeRemoved(dir, orphans.length, root));
+}
+
+export function describeRemoved(dir: ClusterDirectory, count: number, root: string): string {
+  const [nodes, down] = [counted(count, 'node is', 'nodes are'), formatCommand(currentShell(root), 'down', dir.path)];
+  return `${dir.displayPath} was removed, but ${nodes} still running. Run "${down}" to clean up.`;
 }

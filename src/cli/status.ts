@@ -9,6 +9,8 @@ import { type Target, withSurvey } from '../tools/admin/survey.js';
 import { ClusterDirectory } from '../tools/up/cluster-directory.js';
 import { inspectionEntryOf } from '../tools/net/entry.js';
 import { Interrupted } from '../tools/net/errors.js';
+import { listeningPortsOf, withoutBusPorts } from '../tools/running/listeners.js';
+import { orphansOf } from '../tools/running/orphans.js';
 import { isPaused } from '../tools/running/processes.js';
 import { UserError } from '../tools/user-error.js';
 import { until } from '../tools/wait.js';
@@ -20,11 +22,13 @@ import { type Status, statusJson, statusOf, statusText, withDrift, withProxy } f
 import { watch } from './cluster/watch.js';
 import { NO_COLOR_OPTION } from './common-options.js';
 import { driftOf } from './deployment/drift.js';
-import { type Deployment, deploymentsOf } from './deployment/selection.js';
+import { type Deployment, deploymentsOf, selectionOf } from './deployment/selection.js';
 import { namedServer, SERVER_OPTIONS, type Server, type ServerOptions } from './endpoints.js';
 import {
+  describeRemoved,
   developmentOf,
   developmentServer,
+  directoriesOf,
   endpointOf,
   execServers,
   localTarget,
@@ -109,28 +113,51 @@ async function sourcesOf(options: StatusOptions, terminal: Terminal, root: strin
       servers.slice(0, options.json || options.watch ? 1 : undefined).map((one) => sourceOf(one, options)),
     );
   if (!options.json) mentionDevelopment('status', options, terminal, root);
-  mentionStrays(options, terminal, root);
-  return Promise.all(
-    deploymentsOf(options).map((deployment) =>
-      deployment.name === null
-        ? sourceOf(null, deployment.options)
-        : deploymentSource(deployment.name, deployment, root),
-    ),
-  );
+  if (selectionOf(options)) {
+    mentionStrays(options, terminal, root);
+    return deploymentsOf(options).map((deployment) => deploymentSource(deployment, root));
+  }
+  const found = directoriesOf(options);
+  const dirs = found.map(({ dir }) => dir);
+  mentionStrays(options, terminal, root, dirs);
+  // Without the file, a program that reads the JSON must also learn of nodes whose directory is gone.
+  if (found[0]?.name === undefined && !(options.json && (await removedStatus(dirs[0]!, root))))
+    return [await sourceOf(null, options)];
+  return found.map(({ name = '', dir }) => {
+    const read = async (): Promise<Status> =>
+      (await removedStatus(dir, root)) ?? readStatus(await localTarget(dir, root), root);
+    return { name, read, upCommand: formatCommand(currentShell(root), 'up', dir.path) };
+  });
 }
 
 /** A deployment that has never started counts as down, so that it does not hide the others. */
-function deploymentSource(name: string, deployment: Deployment<StatusOptions>, root: string): Source {
+function deploymentSource(deployment: Deployment<StatusOptions>, root: string): Source {
   const { options } = deployment;
-  const { path, displayPath } = new ClusterDirectory(options.dir);
+  const name = deployment.name ?? '';
+  const dir = new ClusterDirectory(options.dir);
   const read = async (): Promise<Status> => {
-    const status = await readStatus(await targetOf(null, options, root), root);
+    const status = (await removedStatus(dir, root)) ?? (await readStatus(await targetOf(null, options, root), root));
     // Each deployment has a node-1.
     return { ...status, problems: status.problems.map((text) => text.replace(/"sextet node \w+/, `$& ${name}`)) };
   };
-  const upCommand = formatCommand(currentShell(root), 'up', path);
-  const readOrDown = (): Promise<Status> => read().catch((error) => downStatus(displayPath, error));
+  const upCommand = formatCommand(currentShell(root), 'up', dir.path);
+  const readOrDown = (): Promise<Status> => read().catch((error) => downStatus(dir.displayPath, error));
   return { name, upCommand, read: async () => withDrift(await readOrDown(), driftOf(deployment), upCommand) };
+}
+
+/** Returns null unless nodes have outlived their directory. Its password is gone, so they are not asked. */
+async function removedStatus(dir: ClusterDirectory, root: string): Promise<Status | null> {
+  const orphans = dir.describe() === null ? await orphansOf(dir.path) : [];
+  if (orphans.length === 0) return null;
+  const listening = listeningPortsOf(orphans.map(({ pid }) => pid));
+  const nodes = orphans.map(({ name, pid }) => ({
+    member: { name, port: listening.get(pid)?.[0] ?? 0 },
+    pid,
+    line: null,
+  }));
+  const isStandalone = [...listening.values()].every((ports) => withoutBusPorts(ports).length === ports.length);
+  const problems = [describeRemoved(dir, orphans.length, root)];
+  return { dir: dir.displayPath, state: 'degraded', isRemoved: true, isStandalone, slotsCovered: 0, problems, nodes };
 }
 
 /** Prints the status of a data directory and returns the exit code. */

@@ -11,9 +11,11 @@ import { compareCommand } from './copy/compare.js';
 import { copyCommand } from './copy/copy.js';
 import { doctorCommand } from './doctor.js';
 import { downCommand } from './down.js';
+import { envCommand } from './env/env.js';
 import { execCommand } from './exec.js';
 import { exerciseCommand } from './exercise/exercise.js';
 import { labCommand } from './lab/lab.js';
+import { lsCommand } from './ls.js';
 import { nodeCommand } from './node.js';
 import { projectCommand } from './project/project.js';
 import { proxyCommand } from './proxy/proxy.js';
@@ -31,7 +33,18 @@ import { resetCommand } from './reset.js';
 export const SUBCOMMAND_GROUPS: readonly (readonly [title: string, commands: readonly Subcommand[]])[] = [
   [
     'Run a local cluster',
-    [upCommand, statusCommand, downCommand, resetCommand, nodeCommand, execCommand, cliCommand, logsCommand],
+    [
+      upCommand,
+      statusCommand,
+      lsCommand,
+      downCommand,
+      resetCommand,
+      nodeCommand,
+      execCommand,
+      envCommand,
+      cliCommand,
+      logsCommand,
+    ],
   ],
   [
     'Change and diagnose a cluster',

@@ -64,3 +64,6 @@ export function defaultDirectives(launcher: Launcher, kind: Kind): Setting[] {
     return value !== null && row[1].includes(kind) ? [[row[0], value]] : [];
   });
 }
+
+/** The data directory of a project. */
+export const DEFAULT_DIR = 'sextet-data';

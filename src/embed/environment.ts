@@ -5,6 +5,30 @@ import type { Cluster, SentinelDeployment, Server } from './public.js';
 
 export type Deployment = Server | Cluster | SentinelDeployment;
 
+interface Reachable extends Address {
+  readonly url: string;
+  readonly password?: string | undefined;
+}
+
+interface WithRest {
+  readonly rest?: { readonly env: Readonly<Record<string, string>> } | undefined;
+}
+
+/** What the variables say about a deployment, whichever process runs it. */
+export type Published =
+  | (Reachable & WithRest)
+  | ({
+      readonly nodes: readonly Reachable[];
+      readonly addresses: readonly Address[];
+      readonly proxy?: Reachable | undefined;
+    } & WithRest)
+  | {
+      readonly sentinels: readonly unknown[];
+      readonly addresses: readonly Address[];
+      readonly primary: Reachable;
+      readonly name: string;
+    };
+
 export const VARIABLES = [
   'REDIS_URL',
   'REDIS_HOST',
@@ -20,7 +44,7 @@ export const VARIABLES = [
 
 type Variables = Partial<Record<(typeof VARIABLES)[number], string>>;
 
-export function environmentOf(target: Deployment | DevServer): Variables {
+export function environmentOf(target: Published): Variables {
   const server = firstServerOf(target);
   const variables = addressVariables(server);
   if (server.password !== undefined) variables.REDIS_PASSWORD = server.password;
@@ -41,6 +65,11 @@ export function addressVariables({ url, host, port }: Address & { readonly url: 
   return { REDIS_URL: url, REDIS_HOST: host, REDIS_PORT: String(port) };
 }
 
+export function serverUrlOf({ password, ...address }: Omit<Reachable, 'url'>, isTls: boolean): string {
+  const login = password === undefined ? '' : `default:${encodeURIComponent(password)}@`;
+  return `${isTls ? 'rediss' : 'redis'}://${login}${formatAddress(address)}`;
+}
+
 /** The URL by which the `sextet` command names a deployment. That of a Sentinel group stays valid after a failover. */
 export function urlOf(target: Deployment | DevServer): string {
   if (!('sentinels' in target)) return firstServerOf(target).url;
@@ -49,7 +78,7 @@ export function urlOf(target: Deployment | DevServer): string {
   return `${target.tls ? 'rediss' : 'redis'}+sentinel://${login}${listOf(target.addresses)}/${target.name}${query}`;
 }
 
-function firstServerOf(target: Deployment | DevServer): Server | DevServer {
+function firstServerOf(target: Published): Reachable {
   if ('nodes' in target) return target.nodes[0]!;
   return 'sentinels' in target ? target.primary : target;
 }

@@ -20,6 +20,7 @@ export const COMMAND_LINES: readonly (readonly [line: string, outcome: Outcome])
   ['-V',                                    /^unknown command '-V'$/],
   ['start',                                 /^unknown command 'start'\n\(Did you mean up\?\)$/],
   ['stop',                                  /^unknown command 'stop'\n\(Did you mean down\?\)$/],
+  ['list',                                  /^unknown command 'list'\n\(Did you mean ls\?\)$/],
   ['statsu',                                /^unknown command 'statsu'\n\(Did you mean status\?\)$/],
   ['xyzzy',                                 /^unknown command 'xyzzy'$/],
   ['UP',                                    /^unknown command 'UP'\n\(Did you mean up\?\)$/],

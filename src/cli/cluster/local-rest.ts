@@ -9,6 +9,7 @@ import { isMissing, writeFilesSync } from '../../tools/durable-files.js';
 import { isPortFree } from '../../server/net/port-probe.js';
 import type { ClusterDirectory } from '../../tools/up/cluster-directory.js';
 import { isOwn, PROXY_FILES, removeOwn, requireFree } from '../../tools/up/own-files.js';
+import { describeTakenPort } from '../../tools/up/port-owner.js';
 import { candidatesFor, findPort, upwardsFrom } from '../../deploy/ports.js';
 import { configText, type Setting } from '../../deploy/redis-conf.js';
 import { createRestEndpoint, type RestEndpoint, restSettings } from '../../deploy/rest-endpoint.js';
@@ -95,7 +96,7 @@ export async function planRest(options: Options, dir: ClusterDirectory): Promise
   const port = await findPort(candidates);
   if (port === null)
     throw new UserError(
-      `Cannot open the REST endpoint. Port ${candidates[0]} is not available. Use another --rest-port.`,
+      `Cannot open the REST endpoint. ${await describeTakenPort(candidates[0]!)} Use another --rest-port.`,
     );
   const endpoint = createRestEndpoint(port, previous ?? {});
   const homePort = options.restPort === null && endpoint.port !== own ? own : undefined;

@@ -15,6 +15,8 @@ export interface Status {
   readonly dir: string;
   readonly state: 'ok' | 'degraded' | 'down';
   readonly isStandalone?: boolean;
+  /** True if the nodes have outlived their directory. Only their processes are known. */
+  readonly isRemoved?: boolean;
   readonly slotsCovered: number;
   readonly isClusterDown?: boolean;
   /** A description of each problem. Empty if the cluster is healthy. */
@@ -77,6 +79,7 @@ export function headlineOf({ dir, state, slotsCovered, isClusterDown, isStandalo
 
 /** `upCommand` is the shell command that restarts the nodes, or null if they are not in a data directory. */
 export function statusText(status: Status, terminal: Terminal, upCommand: string | null): string {
+  if (status.isRemoved) return status.problems.join('\n');
   if (status.state === 'down') {
     if (upCommand === null || status.nodes.some(({ pid }) => pid !== null)) return status.problems.join('\n');
     return `The ${status.isStandalone ? 'server' : 'cluster'} in ${status.dir} is down. Run "${upCommand}" to restart it.`;
@@ -99,7 +102,7 @@ export function statusText(status: Status, terminal: Terminal, upCommand: string
 }
 
 export function statusJson(
-  { dir, state, isStandalone, slotsCovered, problems, nodes, sentinels, proxy, rest, drift }: Status,
+  { dir, state, isStandalone, isRemoved, slotsCovered, problems, nodes, sentinels, proxy, rest, drift }: Status,
   isLocal: boolean,
 ): object {
   return {
@@ -117,7 +120,7 @@ export function statusJson(
       host,
       port: member.port,
       pid,
-      running: hasLeft ? pid !== null : line !== null,
+      running: hasLeft || isRemoved ? pid !== null : line !== null,
       ...(hasLeft && { inCluster: false }),
       ...(isPaused && { paused: true }),
       id: line?.id ?? null,

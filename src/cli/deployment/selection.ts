@@ -3,14 +3,15 @@
  *
  *    a flag ─▶ the deployment's table ─▶ the top of the file ─▶ an environment variable ─▶ the default
  */
-import { existsSync, readdirSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { basename, isAbsolute, join, relative, resolve } from 'node:path';
 import { kindOf, resolveSpec } from '../../deploy/spec.js';
 import { KINDS } from '../../deploy/defaults.js';
 import { refusedDirective } from '../../embed/directive-check.js';
 import { isCommandName, nearest } from '../../embed/names.js';
-import { isDirectory } from '../../tools/durable-files.js';
+import { hasDeployment } from '../../tools/running/deployments.js';
 import { canonical } from '../../tools/running/directory-claim.js';
+import type { Origin } from '../../tools/running/launched.js';
 import { serversOf } from '../../tools/sentinel/local.js';
 import { ClusterDirectory } from '../../tools/up/cluster-directory.js';
 import { portsFrom, withBusPorts } from '../../deploy/ports.js';
@@ -49,6 +50,8 @@ export interface Selection<Options = unknown> {
   /** The arguments that may have been meant as the name of a deployment. */
   readonly possibleNames: readonly string[];
   readonly takesNames: boolean;
+  /** The file's own directories, whatever --dir and SEXTET_DIR say. */
+  readonly origin?: Origin;
   /** Set if the file is invalid. Only a command that needs a deployment fails. */
   readonly problem?: UsageError;
 }
@@ -83,9 +86,9 @@ export interface Source<Options> {
 
 /** The commands that take names among their arguments. In the others, an argument may be a path. */
 const TAKES_NAMES = new Set(
-  'up down reset status logs exec node cli doctor add-node remove-node rebalance failover lab proxy'.split(' '),
+  'up down reset status env logs exec node cli doctor add-node remove-node rebalance failover lab proxy'.split(' '),
 );
-const TAKES_SEVERAL = new Set(['up', 'down', 'reset', 'status', 'logs', 'exec']);
+const TAKES_SEVERAL = new Set(['up', 'down', 'reset', 'status', 'env', 'logs', 'exec']);
 
 export function selectionOf<Options extends object>(options: Options): Selection<Options> | undefined {
   return (options as { [SELECTION]?: Selection<Options> })[SELECTION];
@@ -146,7 +149,7 @@ export function isNameAt(command: Subcommand, names: readonly string[], words: r
   if (command.name === 'exec' && !words.includes('--', i)) return false;
   // In `cli cluster info`, the first word is part of the command. It still selects the deployment.
   if (names.includes(word)) return !(command.name === 'cli' && isCommandName(`${word}|${words[i + 1]}`.toLowerCase()));
-  const isOnlyName = ['up', 'down', 'reset'].includes(command.name);
+  const isOnlyName = ['up', 'down', 'reset', 'env'].includes(command.name);
   const mayBeTypo = command.name === 'exec' ? words[i + 1] === '--' : ['status', 'logs'].includes(command.name);
   const meant = nearest(word.toLowerCase(), names);
   if (!isOnlyName && !(mayBeTypo && meant !== null)) return false;
@@ -182,7 +185,7 @@ export function select<Table extends OptionTable>(
     if (line.names.length === 0) return options;
     throw new UsageError('--dir selects a development server, and cannot be combined with a deployment');
   }
-  const isOwnCluster = given !== undefined && (hasNodes(given) || new ClusterDirectory(given).isDevelopment);
+  const isOwnCluster = given !== undefined && (hasDeployment(given) || new ClusterDirectory(given).isDevelopment);
   const common = {
     references: command.passesThrough ? [] : line.args,
     possibleNames: possibleNamesIn(command, line),
@@ -195,9 +198,15 @@ export function select<Table extends OptionTable>(
   const { names, parent, dirOf } = placesOf(file, namesIn(command, file, line), given, inherited);
   if (isOwnCluster && names.length === 0) return options;
   const deployments = deploymentsIn(command, file, { ...line, names }, dirOf, env);
-  const selected = { ...options, [SELECTION]: { ...common, names, deployments, parent } };
+  const selected = { ...options, [SELECTION]: { ...common, names, deployments, parent, origin: originOf(file) } };
   if (isStart(command) || names.every((name) => isInExec(name, env))) return selected;
   return withDir(selected, dirOf(names[0] ?? ''));
+}
+
+function originOf(file: DeploymentFile): Origin {
+  const { dirOf } = placesOf(file, [], undefined, pathFrom(file.folder, DEFAULT_DIR));
+  const names = file.names.map((name) => [canonical(resolve(dirOf(name))), name]);
+  return { folder: file.folder, names: Object.fromEntries(names) };
 }
 
 /** Returns a path that starts at `folder` as one that is valid in the working directory. */
@@ -348,10 +357,6 @@ function checkAll(all: readonly Deployment<DeploymentOptions>[], dirOf: (name: s
   );
 }
 
-function hasNodes(path: string): boolean {
-  return existsSync(join(path, 'cluster.json'));
-}
-
 /** Returns the directory of the one deployment that a command means. */
 export function onlyDirectoryOf(selection: Selection<{ dir: string }>, prefersCluster: boolean): ClusterDirectory {
   if (selection.problem) throw selection.problem;
@@ -378,17 +383,4 @@ export function onlyDirectoryOf(selection: Selection<{ dir: string }>, prefersCl
     `${FILE_NAME} has several deployments that fit: ${fitting.map(({ name }) => name).join(', ')}. ` +
       `Give ${selection.takesNames ? 'the name of one' : `the directory of one, as in --dir ${only?.options.dir}`}`,
   );
-}
-
-/**
- * Returns the data directories that no table describes any more. A command with names leaves them alone, and a parent
- * with another name than the default may have the clusters of other projects.
- */
-export function straysOf(options: { dir: string }): ClusterDirectory[] {
-  const { names = [], parent = options.dir, deployments = [{ options }] } = selectionOf(options) ?? {};
-  if (names.length > 0 || basename(parent) !== DEFAULT_DIR || !isDirectory(parent)) return [];
-  const known = deployments.map((each) => canonical(resolve(each.options.dir)));
-  return [parent, ...readdirSync(parent).map((name) => join(parent, name))]
-    .filter((path) => hasNodes(path) && !known.includes(canonical(resolve(path))))
-    .map((path) => new ClusterDirectory(path));
 }

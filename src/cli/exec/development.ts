@@ -2,6 +2,7 @@
 import { wantsRest } from '../../deploy/spec.js';
 import { DevClient } from '../../embed/dev/client.js';
 import { SextetError } from '../../embed/error.js';
+import { withPortOwner } from '../../tools/up/port-owner.js';
 import { withOrigin } from '../../tools/up/user-settings.js';
 import { UserError } from '../../tools/user-error.js';
 import { flagOf, GIVEN, UsageError } from '../subcommand.js';
@@ -62,7 +63,9 @@ export async function withDevServer(
       terminal.printError(`sextet: The development server also has the modules ${added.join(', ')}.`);
     return await run(execVariables([server], [plan], undefined));
   } catch (error) {
-    throw error instanceof SextetError ? new UserError(withOrigin(error.message, plan.origins)) : error;
+    throw error instanceof SextetError
+      ? new UserError(await withPortOwner(withOrigin(error.message, plan.origins)))
+      : error;
   } finally {
     await client.close();
   }

@@ -15,6 +15,7 @@ import type { ClusterDescription, ClusterDirectory } from '../../tools/up/cluste
 import { recordHomePort } from '../../tools/up/home-ports.js';
 import { isAlive } from '../../tools/up/launch.js';
 import { isOwn, PROXY_FILES, removeOwn, requireFree } from '../../tools/up/own-files.js';
+import { describeTakenPort } from '../../tools/up/port-owner.js';
 import { candidatesFor, findPort, LOCALHOST, upwardsFrom } from '../../deploy/ports.js';
 import { inQuotes, passwordIn, valueIn } from '../../deploy/redis-conf.js';
 import { membersThatLeft } from '../../tools/up/recovery/nodes-conf.js';
@@ -136,7 +137,7 @@ async function choosePort(wanted: number | null, previous: LocalProxy | null, re
   const port = await findPort(candidates, restPort);
   if (port !== null) return port;
   throw new UserError(
-    `Cannot start the proxy. Port ${candidates[0]} is not available. Use --proxy-port to pick another port.`,
+    `Cannot start the proxy. ${await describeTakenPort(candidates[0]!)} Use --proxy-port to pick another port.`,
   );
 }
 

@@ -15,13 +15,14 @@
  * A server that is stopping sends nothing. The connection closes when it has exited, and the user starts the next one.
  * Every account on the machine can connect to a lock, so the settings never pass through the connection.
  */
+import { DEVELOPMENT_VARIABLE } from '../../server/start/launcher-protocol.js';
 import type { Settings } from './settings.js';
 
 /** Each message is one byte. STOP_IF_IDLE also ends the sender's own use of the server. */
 export const MESSAGE = { OK: '+', JOIN: 'j', STOP_IF_IDLE: 's' } as const;
 
 /** Passes a `StartRequest` as JSON. An argument would show the password in the process list. */
-export const REQUEST_VARIABLE = 'SEXTET_DEV_REQUEST';
+export const REQUEST_VARIABLE = DEVELOPMENT_VARIABLE;
 
 export interface StartRequest {
   readonly dir: string;

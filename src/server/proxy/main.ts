@@ -23,12 +23,12 @@ import { findSharedPort } from '../net/port-probe.js';
 import { proxyBackend } from '../rest/proxy-backend.js';
 import { openRestPort } from '../rest/rest-port.js';
 import { Tls } from '../tls/tls.js';
+import { PROXY_VARIABLE } from '../start/launcher-protocol.js';
 import type { ProxyConfig } from './config-file.js';
 import { ProxyHost } from './host.js';
 import { describeExposure, openProxyPorts, serverConfigOf } from './listeners.js';
 import { joinWorkers, type Supervised, sendToParent, superviseWorkers } from './workers.js';
 
-const CHILD_VARIABLE = 'SEXTET_PROXY_CHILD';
 const PID_FILE_POLL_MS = 200;
 
 export interface ProxyLaunch extends ProxyConfig {
@@ -45,7 +45,7 @@ export type ProxyExit = number | string;
 
 /** Returns the configuration that the parent process has passed, or null if this is not a child of the proxy. */
 export function inheritedLaunch(): ProxyLaunch | null {
-  const text = process.env[CHILD_VARIABLE];
+  const text = process.env[PROXY_VARIABLE];
   return text === undefined || process.send === undefined ? null : (JSON.parse(text) as ProxyLaunch);
 }
 
@@ -104,7 +104,7 @@ function workerEnvironments(launch: ProxyLaunch): NodeJS.ProcessEnv[] {
   return Array.from({ length: launch.settings.threads }, (_, worker) => {
     // A worker replaces the socket's file when it starts to listen, so only one of them can.
     const settings = worker === 0 ? launch.settings : { ...launch.settings, unixsocket: '' };
-    return { [CHILD_VARIABLE]: JSON.stringify({ ...launch, settings, worker }) };
+    return { [PROXY_VARIABLE]: JSON.stringify({ ...launch, settings, worker }) };
   });
 }
 
@@ -185,7 +185,7 @@ export function spawnProxy(launch: ProxyLaunch, args: readonly string[]): Promis
     detached: true,
     stdio: ['ignore', 'ignore', 'ignore', 'ipc'],
     windowsHide: true,
-    env: { ...process.env, [CHILD_VARIABLE]: JSON.stringify(launch) },
+    env: { ...process.env, [PROXY_VARIABLE]: JSON.stringify(launch) },
   });
   return new Promise((done) => {
     child.on('error', (error) => done(`Cannot start the proxy in the background: ${error.message}`));

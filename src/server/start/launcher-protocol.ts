@@ -5,6 +5,9 @@
 
 /** The environment variable that a launcher sets for each node. Its value is the node's directory. */
 export const NODE_VARIABLE = 'SEXTET_NODE';
+/** These carry the settings of a proxy and of a development server. They also identify the processes. */
+export const PROXY_VARIABLE = 'SEXTET_PROXY_CHILD';
+export const DEVELOPMENT_VARIABLE = 'SEXTET_DEV_REQUEST';
 
 /** Tells the node to keep running after the launcher exits. */
 export const DETACHED = 'detached';

@@ -12,7 +12,7 @@ export function hasProc(): boolean {
 }
 
 /** Returns null if the program is missing or hangs. macOS has lsof in /usr/sbin, which a script's PATH may lack. */
-function outputOf(program: string, ...args: string[]): string | null {
+export function outputOf(program: string, ...args: string[]): string | null {
   if (process.platform === 'win32') return null;
   const env = { PATH: `${process.env.PATH}:/bin:/usr/bin:/usr/sbin`, LC_ALL: 'C' };
   const limits = { timeout: PROGRAM_TIMEOUT_MS, maxBuffer: 64 << 20 };
@@ -68,9 +68,12 @@ export function commandLineOf(pid: number): string {
 }
 
 /** Returns the processes whose command line matches, according to ps. */
-export function pidsMatching(pattern: RegExp): number[] {
-  const lines = outputOf('ps', '-A', '-ww', '-o', 'pid=', '-o', 'args=')?.split('\n') ?? [];
-  return lines.filter((line) => pattern.test(line)).map((line) => Number.parseInt(line, 10));
+export function processesMatching(pattern: RegExp): { pid: number; uid: number; commandLine: string }[] {
+  const lines = outputOf('ps', '-A', '-ww', '-o', 'pid=', '-o', 'uid=', '-o', 'args=')?.split('\n') ?? [];
+  return lines.flatMap((line) => {
+    const [, pid, uid, commandLine = ''] = /^\s*(\d+)\s+(-?\d+)\s+(.*?)\s*$/.exec(line) ?? [];
+    return pattern.test(commandLine) ? { pid: Number(pid), uid: Number(uid), commandLine } : [];
+  });
 }
 
 export interface OpenFile {

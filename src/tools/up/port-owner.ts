@@ -1,6 +1,7 @@
 /**
  * Identifies the process that uses a port, for messages: "redis-server (pid 4242)".
  *
+ *    sextet       the directory of the deployment, and the command that stops it
  *    Linux        /proc/net/tcp  port ─▶ socket inode ─▶ /proc/<pid>/fd/*  ─▶ process name
  *    any OS       INFO on that port returns the version and pid of a Redis server
  *    a launcher   reports its pid for ports that it has reserved
@@ -8,14 +9,17 @@
  *
  * This is best effort. If the process cannot be identified, as with another user's, the description is generic.
  */
-import { readdirSync, readFileSync, readlinkSync } from 'node:fs';
+import { readdirSync, readFileSync } from 'node:fs';
 import { connect } from 'node:net';
+import { sep } from 'node:path';
+import { deploymentOn } from '../running/deployments.js';
+import { listeningPortsOf } from '../running/listeners.js';
 import { launcherAt } from '../running/port-claims.js';
 import { hasProc, listenerOn } from '../running/processes.js';
 import { LOCALHOST } from '../../deploy/ports.js';
+import { shellQuote } from '../shell-quote.js';
 import { within } from '../wait.js';
 
-const LISTENING = '0A';
 const AIRPLAY_PROCESS = 'ControlCenter';
 const AIRPLAY_PORTS = [5000, 7000];
 /**
@@ -25,8 +29,8 @@ const AIRPLAY_PORTS = [5000, 7000];
 const REPLY_TIMEOUT_MS = 300;
 
 export async function describePortOwner(port: number): Promise<string> {
-  const byProc = hasProc() ? processListeningOn(port) : null;
-  if (byProc) return byProc;
+  const known = deploymentListeningOn(port) ?? (hasProc() ? processListeningOn(port) : null);
+  if (known) return known;
   const byInfo = await within(REPLY_TIMEOUT_MS, redisListeningOn(port));
   if (byInfo) return byInfo;
   const launcher = await launcherAt(port);
@@ -45,36 +49,38 @@ export async function describeTakenPort(port: number): Promise<string> {
   return `Port ${port} is in use by ${await describePortOwner(port)}.`;
 }
 
+/** Adds the owner of the port to the message of a server that could not bind it. */
+export async function withPortOwner(message: string): Promise<string> {
+  const port = /(\d+): (?:bind: )?Address already in use/.exec(message)?.[1];
+  return port === undefined ? message : `${message}\n${await describeTakenPort(Number(port))}`;
+}
+
+/** Returns null unless one of this user's deployments has the port. */
+function deploymentListeningOn(port: number): string | null {
+  const found = deploymentOn(port);
+  if (found === null) return null;
+  const { dir, isDevelopment, folder } = found.deployment;
+  const { role, name, pid } = found.listener;
+  const project = folder === null || dir.path.startsWith(folder + sep) ? '' : ` in the project ${folder}`;
+  const stop = isDevelopment ? 'it stops with its application' : `"sextet down --dir ${shellQuote(dir.path)}" stops it`;
+  const subject = role === 'node' ? name : isDevelopment ? 'the development server' : 'the proxy';
+  return `${subject} of ${dir.path}${project} (pid ${pid}; ${stop})`;
+}
+
 export function processListeningOn(port: number): string | null {
-  const inodes = new Set([...inodesListening('/proc/net/tcp', port), ...inodesListening('/proc/net/tcp6', port)]);
-  if (inodes.size === 0) return null;
-  for (const pid of readDirectory('/proc')) {
-    if (!/^\d+$/.test(pid)) continue;
-    const holds = readDirectory(`/proc/${pid}/fd`).some((fd) => inodes.has(readLink(`/proc/${pid}/fd/${fd}`)));
-    if (holds) return `${nameOf(pid)} (pid ${pid})`;
-  }
-  return null;
+  const pids = readdirSync('/proc').map(Number).filter(Number.isInteger);
+  const [pid] = [...listeningPortsOf(pids)].find(([, ports]) => ports.includes(port)) ?? [];
+  return pid === undefined ? null : `${nameOf(pid)} (pid ${pid})`;
 }
 
 /**
  * Returns the name of a process. Redis and similar servers append their listening address to the name, but the kernel
  * truncates it, so the address is stripped.
  */
-function nameOf(pid: string): string {
+function nameOf(pid: number): string {
   return readText(`/proc/${pid}/comm`)
     .trim()
     .replace(/^(\S+-server) .*$/, '$1');
-}
-
-/** Returns the sockets listening on `port`, formatted like the link targets in /proc/<pid>/fd: `socket:[12345]`. */
-function inodesListening(table: string, port: number): string[] {
-  const wanted = port.toString(16).toUpperCase().padStart(4, '0');
-  return readText(table)
-    .split('\n')
-    .slice(1)
-    .map((line) => line.trim().split(/\s+/))
-    .filter((columns) => columns[3] === LISTENING && columns[1]?.endsWith(`:${wanted}`))
-    .map((columns) => `socket:[${columns[9]}]`);
 }
 
 /** Sends INFO and extracts the version and pid from the raw reply. */
@@ -98,25 +104,9 @@ function redisListeningOn(port: number): Promise<string | null> {
   });
 }
 
-function readDirectory(path: string): string[] {
-  try {
-    return readdirSync(path);
-  } catch {
-    return [];
-  }
-}
-
 function readText(path: string): string {
   try {
     return readFileSync(path, 'utf8');
-  } catch {
-    return '';
-  }
-}
-
-function readLink(path: string): string {
-  try {
-    return readlinkSync(path);
   } catch {
     return '';
   }

@@ -6,7 +6,6 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest';
-import { DEFAULT_PORTS } from '../../../src/deploy/defaults.js';
 import { parseCommandLine } from '../../../src/cli/command-line.js';
 import { SERVER_OPTIONS } from '../../../src/cli/endpoints.js';
 import { configOf } from '../../../src/cli/proxy/proxy.js';
@@ -82,7 +81,10 @@ const COMMANDS = [
 ];
 const WITHOUT_SERVER = [
   'up',
+  'ls',
   'down',
+  'reset',
+  'env',
   'node',
   'exec',
   'race',
@@ -154,9 +156,7 @@ describe.each(COMMANDS)('%s', (template, expected) => {
 
   test('ignores REDIS_URL', async () => {
     const output = await run(template.replace('@', '').replace('$URL', URL));
-    expect(output).toMatch(
-      { lab: /running at [^#]*$/, cli: `127.0.0.1:${DEFAULT_PORTS.standalone}` }[name] ?? /No cluster found/,
-    );
+    expect(output).toMatch({ lab: /running at [^#]*$/ }[name] ?? /No cluster found/);
   });
 });
 
@@ -177,12 +177,12 @@ test('among several deployments of exec, a subcommand takes the first, the clust
   expect(await run('doctor')).toContain('2 servers checked: no problems');
 });
 
-test('a server at the own default comes before the data directory, and is not given its password', async () => {
+test('the data directory comes before a server at the own default', async () => {
   setVariables({ SEXTET_DIR: '$DATA' });
   const defaultAddress = { host: '127.0.0.1', port: names.OTHER };
   expect(await resolveServer(null, parse('cli').options, temp, { defaultAddress })).toMatchObject({
-    addresses: [defaultAddress],
-    settings: { password: null, tls: false },
+    addresses: [{ port: names.PORT }],
+    settings: { password: 'pw', tls: true },
   });
 });
 

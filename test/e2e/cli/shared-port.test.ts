@@ -42,7 +42,7 @@ function run(args: string[]): string {
 
 test.each([
   ['up --standalone --port PORT', 'Port PORT is in use'],
-  ['up --standalone --port 0 --rest-port PORT', 'Port PORT is not available'],
+  ['up --standalone --port 0 --rest-port PORT', 'Port PORT is in use by'],
   ['up --nodes 3 --replicas 0 --port 0 --proxy-port PORT', 'Port PORT is in use'],
 ])('%s leaves the port to its owner', (line, message) => {
   const args = [...line.replace('PORT', `${port}`).split(' '), '--detach', '--dir', cli.newDir(`${line.length}`)];
