@@ -2,9 +2,8 @@
  * `sextet down`: stops the nodes of a cluster directory, regardless of which process started them.
  * A `sextet up` that runs these nodes in the foreground exits when they have stopped.
  */
-import { readdirSync, realpathSync, rmdirSync } from 'node:fs';
+import { lstatSync, readdirSync, realpathSync, rmdirSync } from 'node:fs';
 import { basename } from 'node:path';
-import { isDirectory } from '../tools/durable-files.js';
 import { stopIfIdle } from '../embed/dev/join.js';
 import { ClusterDirectory } from '../tools/up/cluster-directory.js';
 import { hasDeployment } from '../tools/running/deployments.js';
@@ -82,8 +81,9 @@ async function stopPlain(options: DownOptions, hasStrays: boolean, terminal: Ter
   return hasStrays && !hasDeployment(dir.path) ? 0 : stop(dir, '', options.deletes, terminal);
 }
 
+/** False for a symbolic link, which is the user's. */
 function isEmpty(path: string): boolean {
-  return isDirectory(path) && readdirSync(path).length === 0;
+  return lstatSync(path, { throwIfNoEntry: false })?.isDirectory() === true && readdirSync(path).length === 0;
 }
 
 async function stop(dir: ClusterDirectory, label: string, deletes: boolean, terminal: Terminal): Promise<number> {

@@ -1,4 +1,5 @@
 /** The environment variables that tell tests and child processes where a server, cluster or Sentinel group listens. */
+import { percentEncoded } from '../base/raw-text.js';
 import { type Address, formatAddress } from '../client/address.js';
 import type { DevServer } from './dev/client.js';
 import type { Cluster, SentinelDeployment, Server } from './public.js';
@@ -73,7 +74,7 @@ export function serverUrlOf({ password, ...address }: Omit<Reachable, 'url'>, is
 /** The URL by which the `sextet` command names a deployment. That of a Sentinel group stays valid after a failover. */
 export function urlOf(target: Deployment | DevServer): string {
   if (!('sentinels' in target)) return firstServerOf(target).url;
-  const password = encodeURIComponent(target.password ?? '');
+  const password = percentEncoded(target.password ?? '');
   const [login, query] = password === '' ? ['', ''] : [`default:${password}@`, `?sentinel-password=${password}`];
   return `${target.tls ? 'rediss' : 'redis'}+sentinel://${login}${listOf(target.addresses)}/${target.name}${query}`;
 }
