@@ -67,7 +67,7 @@ export function addressVariables({ url, host, port }: Address & { readonly url: 
 }
 
 export function serverUrlOf({ password, ...address }: Omit<Reachable, 'url'>, isTls: boolean): string {
-  const login = password === undefined ? '' : `default:${encodeURIComponent(password)}@`;
+  const login = password === undefined ? '' : `default:${percentEncoded(password)}@`;
   return `${isTls ? 'rediss' : 'redis'}://${login}${formatAddress(address)}`;
 }
 

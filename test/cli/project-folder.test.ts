@@ -1,5 +1,5 @@
 /** Tests which project a command means, and where its paths start. */
-import { mkdirSync, mkdtempSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
+import { chownSync, mkdirSync, mkdtempSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join, relative, resolve } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
@@ -33,6 +33,15 @@ test.each([
 ])('with %s, %s in a/b/c means the project in %s', (names, command, expected) => {
   const top = treeWith(names);
   expect(relative(top, findProject(join(top, 'a/b/c'), { isStart: command === 'up' }).folder)).toBe(expected);
+});
+
+test.runIf(process.getuid?.() === 0)("another user's file further up is not used", () => {
+  const top = treeWith('a/sextet.toml');
+  const [from, file] = [join(top, 'a/b'), join(top, 'a/sextet.toml')];
+  chownSync(file, 4242, 4242);
+  expect(findProject(from, { isStart: true })).toEqual({ folder: from, text: null, foreign: file });
+  chownSync(from, 4242, 4242);
+  expect(findProject(from, { isStart: true }).folder).toBe(join(top, 'a'));
 });
 
 test("the file's paths start at the file, and the record of a start does not depend on the working directory", () => {

@@ -1,5 +1,6 @@
 /** `sextet env`: prints the variables that `sextet exec` would set, for the deployments that are running. */
 import { fstatSync, statSync } from 'node:fs';
+import { bytesOfText } from '../../base/raw-text.js';
 import { KINDS, type Kind } from '../../deploy/defaults.js';
 import { LOCALHOST } from '../../deploy/ports.js';
 import { createRestEndpoint } from '../../deploy/rest-endpoint.js';
@@ -79,7 +80,7 @@ async function runEnv(options: EnvOptions, terminal: Terminal, root: string): Pr
     // The shell may still have the variables of another project.
     return format === 'shell' && name in process.env ? `unset ${name}` : [];
   });
-  terminal.writeBytes(Buffer.from(`${lines.join('\n')}\n`));
+  terminal.writeBytes(bytesOfText(`${lines.join('\n')}\n`));
   return 0;
 }
 
