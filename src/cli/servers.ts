@@ -85,7 +85,7 @@ function refuseOtherProject({ port }: Address, folder: string | undefined): void
   const parent = dirname(other.dir.path);
   if (foldersFrom(folder).includes(other.folder ?? foldersFrom(parent).find(isRepository) ?? parent)) return;
   throw new UserError(
-    `This folder has no servers, and port ${port} belongs to ${other.dir.path}. To use that server, add --port ${port}.`,
+    `This folder has no servers, and port ${port} belongs to ${other.dir.path}. To use it, add --port ${port}.`,
   );
 }
 
