@@ -116,6 +116,7 @@ const CHANGES = 'onlyAdminChangesClusters';
 
 export const EXEMPT: readonly Exemption[] = [
   { rule: CHANGES, path: /^src\/tools\/up\/manager\.ts$/, reason: 'forms the cluster before it has clients' },
+  { rule: CHANGES, path: /^src\/tools\/running\/first-roles\.ts$/, reason: 'asks sentinels, not the nodes' },
   { rule: CHANGES, path: /^src\/tools\/project\//, reason: "plays the peers of a student's node" },
   {
     rule: CHANGES,

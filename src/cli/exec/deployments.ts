@@ -8,6 +8,7 @@ import type { TestServer } from '../../embed/server.js';
 import { HOST } from '../../embed/ports.js';
 import type * as api from '../../embed/public.js';
 import { inQuotes, linesOf, type Setting } from '../../deploy/redis-conf.js';
+import { withPortOwner } from '../../tools/up/port-owner.js';
 import { withOrigin } from '../../tools/up/user-settings.js';
 import { UserError } from '../../tools/user-error.js';
 import { until } from '../../tools/wait.js';
@@ -52,7 +53,7 @@ export async function startDeployments(
   const started = [...results.flatMap((result) => (result.status === 'fulfilled' ? result.value : [])), ...replicas];
   if (failed === -1) return started;
   await closeAll(started);
-  throw error instanceof sextet.SextetError ? startFailure(plans[failed]!, error.message) : error;
+  throw error instanceof sextet.SextetError ? await startFailure(plans[failed]!, error.message) : error;
 }
 
 async function fill(target: Deployment, plan: Plan, terminal: Terminal, root: string): Promise<void> {
@@ -67,10 +68,9 @@ async function fill(target: Deployment, plan: Plan, terminal: Terminal, root: st
   (server as EmbeddedServer).findings?.takeReport();
 }
 
-function startFailure({ name, origins }: Plan, message: string): UserError {
-  const isInUse = isPortInUse(message);
-  const advice = isInUse ? '\nIf "sextet up" has the port, run "sextet down". "exec --port 0" takes free ports.' : '';
-  return new UserError(`${name ? `[${name}] ` : ''}${withOrigin(message, origins)}${advice}`);
+async function startFailure({ name, origins }: Plan, message: string): Promise<UserError> {
+  const advice = isPortInUse(message) ? ' "exec --port 0" takes free ports.' : '';
+  return new UserError(`${name ? `[${name}] ` : ''}${await withPortOwner(withOrigin(message, origins))}${advice}`);
 }
 
 async function start(

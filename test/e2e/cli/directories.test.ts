@@ -121,6 +121,8 @@ const COMMANDS = {
   'rdb DIR':                        { development: /^1 .*(of a development server.*backup --dir|No such file)/s,
                                       up: /^1 .*of "sextet up".*backup --dir/s, any: NO_FILE },
   'exec --dir DIR -- NODE -p 42':   { development: /^0 42/, missing: /^0 42/, foreign: /^1 .*other files/, any: OF_UP },
+  'env --dir DIR':                  { running: /^0 .*REDIS_URL=/s, any: /^1 / },
+  'reset --dir DIR':                { development: OF_DEV, running: /^0 .*Deleted all keys/s, stopped: DOWN },
   'up --dir DIR --detach':          { development: OF_DEV, running: /^0 .*already/s, corrupt: CORRUPT, any: /^0 / },
   'down @':                         { idle: /^0 .*not running/, development: /^1 .*Stop your application/,
                                       running: /^0 Stopped \d node/, stopped: /^0 No nodes are running/,
@@ -152,6 +154,7 @@ const KINDS = [
 test('the table has every subcommand that can be given a directory', () => {
   const covered = Object.keys(COMMANDS).map((line) => line.split(' ')[0]);
   expect(SUBCOMMANDS.map(({ name }) => name).filter((name) => !covered.includes(name))).toEqual([
+    'ls',
     'shims',
     'race',
     'sim',
