@@ -137,6 +137,7 @@ export const EXEMPT: readonly Exemption[] = [
   },
   { rule: 'noTextEngines', path: /^src\/commands\/(row|docs-syntax)\.ts$/, reason: 'parses static tables at load' },
   { rule: 'noTextEngines', path: /^src\/base\/text\.ts$/, reason: 'converts settings and log lines, never commands' },
+  { rule: 'noTextEngines', path: /^src\/base\/raw-text\.ts$/, reason: 'converts passwords and what tools send' },
   { rule: 'namedExports', path: /^src\/resp\/redis-parser\.d\.ts$/, reason: 'declares what the package exports' },
   { rule: 'shortLines', path: /^src\/(sentinel\/operator|node\/sentinel)\/commands\.ts$/, reason: ROWS },
   { rule: 'namedExports', path: /\/project\/vitest\.config\.mjs$/, reason: 'Vitest reads the default export' },

@@ -1,9 +1,9 @@
 /** Tries the URL of a deployment before `sextet exec` gives it to the command. */
 import { LOCALHOST } from '../../deploy/ports.js';
 import { type Deployment, environmentOf } from '../../embed/environment.js';
-import { ReplyError } from '../../resp/reply-parser.js';
 import { Connection } from '../../tools/net/connection.js';
 import { TlsError, tlsOf } from '../../tools/tls/secure.js';
+import { refusalIn } from '../../tools/up/launch.js';
 import { defaultUserOf } from '../../tools/up/user-settings.js';
 import { UserError } from '../../tools/user-error.js';
 import type { Terminal } from '../terminal.js';
@@ -27,8 +27,8 @@ async function problemOf(deployment: Deployment, { tls, tlsFiles, settings }: Pl
   const files = { cacert: null, cert: tlsFiles?.cert ?? null, key: tlsFiles?.key ?? null, insecure: true };
   let refusal = '';
   const prepare = async (connection: Connection): Promise<void> => {
-    const reply = await connection.ask(...(password === undefined ? ['PING'] : ['AUTH', 'default', password]));
-    if (reply instanceof ReplyError && (password !== undefined || reply.code === 'NOAUTH')) refusal = reply.code;
+    const login = password === undefined ? null : await connection.ask('AUTH', 'default', password);
+    refusal = refusalIn(login) ?? refusalIn(await connection.ask('PING')) ?? '';
   };
   try {
     const address = { host: LOCALHOST, port: Number(REDIS_PORT) };
@@ -38,6 +38,6 @@ async function problemOf(deployment: Deployment, { tls, tlsFiles, settings }: Pl
     // The command may have a client certificate that sextet lacks.
     return error instanceof TlsError ? null : `${error.message}. The directive bind must include ${LOCALHOST}.`;
   }
-  if (refusal === '' || defaultUserOf(settings).isOff) return null;
+  if (['', 'NOPERM'].includes(refusal) || defaultUserOf(settings).isOff) return null;
   return `The server refuses its login (${refusal}). Give the default user's password with --password.`;
 }
