@@ -65,9 +65,15 @@ export function parseServerUrl(text: string): ServerUrl | null {
     tlsOptions: tlsOptionsOf(parameters),
     sentinelLogin: {
       user: parameters.get('sentinel-user') || null,
-      password: parameters.get('sentinel-password') || null,
+      password: sentinelPasswordIn(query ?? '', parameters) || null,
     },
   };
+}
+
+/** `URLSearchParams` replaces the bytes that are not UTF-8. */
+function sentinelPasswordIn(query: string, parameters: URLSearchParams): string | null {
+  const raw = /(?:^|[?&])sentinel-password=((?:%[\da-f]{2}|[^%&])*)(?:&|$)/i.exec(query)?.[1];
+  return raw === undefined ? parameters.get('sentinel-password') : percentDecoded(raw.replaceAll('+', ' '));
 }
 
 /** Explains how the passwords in a URL were decoded, for a server that has rejected them. It quotes nothing. */

@@ -1,4 +1,5 @@
 /** Helpers for the operations that change a deployment: finding nodes, sending commands and waiting for the result. */
+import { textOfBytes } from '../../base/raw-text.js';
 import { isLoopback } from '../../client/address.js';
 import type { NodeLine } from '../../client/cluster-nodes.js';
 import { fieldOf, type Fields, parseInfo } from '../../client/info.js';
@@ -125,7 +126,8 @@ export async function infoOf(node: CommandTarget, section: string): Promise<Fiel
 
 /** Returns null if the node refuses CONFIG GET or lacks the directive. */
 export async function configOf(node: CommandTarget, name: string): Promise<string | null> {
-  return arrayOf(await ask(node, 'CONFIG', 'GET', name))[1]?.toString() ?? null;
+  const value = arrayOf(await ask(node, 'CONFIG', 'GET', name))[1];
+  return Buffer.isBuffer(value) ? textOfBytes(value) : null;
 }
 
 /** Returns the time within which the cluster notices that a primary has failed, and promotes its replica. */

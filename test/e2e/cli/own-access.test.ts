@@ -33,4 +33,5 @@ test('a password in Latin-1 keeps its bytes', SLOW, () => {
   expect(project.ok(`${EXEC_CLI} ACL LIST`)).toContain(hash);
   project.ok('up --detach');
   expect(project.ok('cli ACL LIST')).toContain(hash);
+  project.ok('add-node --replica');
 });
