@@ -123,7 +123,9 @@ export class Lua {
     readonly maxBytes: number,
   ) {
     const { exports } = new WebAssembly.Instance(module, this.importsOf(module));
-    this.api = this.emscripten = Object.create(exports);
+    // A copy, because `exports` is frozen. It must not be a prototype either: V8 keeps the hidden classes of optimized
+    // code for two more collections, and with them their prototypes and this instance's whole memory.
+    this.api = this.emscripten = { ...exports } as unknown as Emscripten & LuaApi;
     this.refreshViews();
     this.emscripten.emscripten_stack_init();
     this.emscripten.__wasm_call_ctors();
@@ -504,7 +506,7 @@ export class Lua {
     this.freeMemory = new FreeMemory(api, u8.length);
     this.mayGrow = true;
     this.freeMemory.copyRest(u8, new Uint8Array(next.memory.buffer));
-    Object.setPrototypeOf(api, next);
+    Object.assign(api, next);
     this.called = [];
     this.refreshViews();
     this.freeMemory.free(api);
