@@ -195,6 +195,10 @@ test('a value of any type that has a limit is no leak', async () => {
     replacedField: (n) => [`HSET K f ${'x'.repeat(n % 2 === 0 ? n * 10 : 5)}`],
     expiringField: (n) => ['HSET K kept 1', `HSETEX K EX 600 FIELDS 1 history ${numbers(0, n)}`],
     lastMessages: (n) => [`LPUSH K ${'x'.repeat(n % 3 === 0 ? n * 10 : 5)}`, 'LTRIM K 0 4'],
+    longerIds: (n) => [...numbers(7 * n, 7 * n + 7).map((id) => `LPUSH K order:${id}`), 'LTRIM K 0 79'],
+    longerEntries: (n) => numbers(7 * n, 7 * n + 7).map((id) => `XADD K MAXLEN 80 * order order:${id}`),
+    seats: (n) => [...(n === 1 ? [`RPUSH K${' free'.repeat(100)}`] : []), `LSET K ${n} taken-by-customer-${n}`],
+    names: (n) => [...(n === 1 ? [`RPUSH K${' -'.repeat(100)}`] : []), `LSET K ${n} ${'x'.repeat(randomLooking(n))}`],
     inScript: () => [`EVAL redis.call('xadd',KEYS[1],'MAXLEN','~',1e4,'*','a',1) 1 K`],
     consumed: (n) =>
       withGroup(n, `XADD K ${n} a 1`, 'XREADGROUP GROUP g c STREAMS K >', `XACK K g ${n}`, `XDEL K ${n}`),

@@ -10,6 +10,8 @@ export interface Size {
   readonly part?: string;
   /** The part of a stream's count that trimming can remove. */
   readonly entries?: number;
+  /** True if the count is the length of a collection's longest element. */
+  readonly isLongest?: boolean;
 }
 
 export const NO_TTL = -1;
@@ -29,7 +31,7 @@ const READ_COMMANDS: Readonly<Record<string, readonly string[]>> = {
   stream: ['XRANGE', '-', '+'],
   zset: ['ZRANGE', '0', '-1'],
 };
-/** A number grows by a digit now and then, and many numbers together would look like a leak. */
+/** A number grows by a digit now and then, which is no leak. */
 const NUMBER = /^-?[\d.]{1,24}$/;
 
 /**
@@ -42,12 +44,13 @@ export async function sizesOf(runner: CommandRunner, key: Buffer, hasFieldTtls: 
   const elements = (count: unknown): Size => ({ resource: 'elements', count: Number(count) });
   const type = bytesOf(await ask('TYPE'));
   // The number of elements is the part, so that a collection that gains elements is not reported twice.
+  // The sum of the lengths would also grow in a bounded collection, while longer elements replace shorter ones.
   const contents = async (): Promise<Size[]> => {
     if (!(type in READ_COMMANDS)) return [];
     const [command, ...args] = READ_COMMANDS[type]!;
     const all = listOf(await ask(command!, ...args));
     const values = type === 'stream' ? all.map((entry) => listOf(entry)[1]!) : all;
-    return [{ resource: 'bytes', count: textBytesOf(values), part: String(all.length) }];
+    return [{ resource: 'bytes', count: textBytesOf(values), part: String(all.length), isLongest: true }];
   };
   switch (type) {
     case 'string': {
@@ -88,9 +91,9 @@ export async function sizesOf(runner: CommandRunner, key: Buffer, hasFieldTtls: 
   }
 }
 
-/** Adds up the lengths of the strings that are not numbers. */
+/** Returns the length of the longest string that is not a number. */
 function textBytesOf(reply: Reply): number {
-  if (Array.isArray(reply)) return reply.reduce((sum: number, each) => sum + textBytesOf(each), 0);
+  if (Array.isArray(reply)) return reply.reduce((most: number, each) => Math.max(most, textBytesOf(each)), 0);
   return Buffer.isBuffer(reply) && !NUMBER.test(reply.toString('latin1', 0, 32)) ? reply.length : 0;
 }
 

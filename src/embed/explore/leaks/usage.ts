@@ -40,6 +40,8 @@ export class Usage {
   readonly groups = new Map<string, Group>();
   /** The IDs of the groups that measure a bitmap. */
   readonly bitmaps = new Set<string>();
+  /** The IDs of the groups that measure the longest element of a collection. */
+  readonly longest = new Set<string>();
   private hasFieldTtls = false;
   private readonly streams: { id: string; database: number; name: string; entries: number }[] = [];
 
@@ -104,11 +106,12 @@ export class Usage {
     if (sizes === 'expires') return;
     this.add('keys', name);
     const pattern = patternOf(name);
-    for (const { resource, count, part = '', entries } of sizes) {
+    for (const { resource, count, part = '', entries, isLongest } of sizes) {
       // Sizes are counted per key. Otherwise each leaked hash would be reported twice.
       const id = `${resource} ${database} ${name.length} ${name} ${part}`;
       this.addTo(id, { resource, pattern, example: name, count });
       if (resource === 'bytes' && this.uses.isBitmap(database, name)) this.bitmaps.add(id);
+      if (isLongest) this.longest.add(id);
       if (entries !== undefined) this.streams.push({ id, database, name, entries });
     }
   }

@@ -3,12 +3,14 @@
  * such a value rise by chance in one search of 24, so the suspects are also measured after every run in between.
  *
  * A bitmap is as long as its highest offset. With random offsets, its samples rise in one search of 60, so a bitmap
- * counts only if it grows in every run.
+ * counts only if it grows in every run. The longest of many elements with random lengths behaves alike.
  */
 import type { Usage } from './usage.js';
 
 /** A value that grows may still shrink in one run out of this many. */
 const RUNS_PER_FALL = 6;
+/** The longest element of a collection must grow in at least one run out of this many. */
+const RUNS_PER_RISE = 2;
 
 export class Variation {
   private readonly suspects = new Map<string, { name: string; bytes: number; rises: number; falls: number }>();
@@ -37,8 +39,10 @@ export class Variation {
     }
   }
 
-  removeVarying({ groups, bitmaps }: Usage): void {
-    for (const [id, { rises, falls }] of this.suspects)
-      if (bitmaps.has(id) ? rises < this.runs : falls * RUNS_PER_FALL > this.runs) groups.delete(id);
+  removeVarying({ groups, bitmaps, longest }: Usage): void {
+    for (const [id, { rises, falls }] of this.suspects) {
+      const risesRarely = bitmaps.has(id) ? rises < this.runs : longest.has(id) && rises * RUNS_PER_RISE < this.runs;
+      if (risesRarely || falls * RUNS_PER_FALL > this.runs) groups.delete(id);
+    }
   }
 }
