@@ -58,8 +58,10 @@ describe("a script whose error looks like the cluster's", () => {
   test.each(['-multi', '-exec'])('runs once for a user with %s, and its outcome is unknown', (rule) => {
     client.pipeline(`ACL SETUSER ${rule} on >secret ~* +@all ${rule}`, `AUTH ${rule} secret`);
     expect([client.call(INCREMENT), client.call(INCREMENT)]).toEqual([1, 2]);
-    expect(client.call(['EVAL', FAIL, '1', 'a', TRYAGAIN])).toEqual(containing('-UNKNOWNOUTCOME'));
-    expect(client.call('GET a')).toBe('3');
+    const { address, port } = stage.ownerOf('b');
+    for (const text of [TRYAGAIN, `ASK 15495 ${address}:${port}`, `MOVED 15495 ${address}:${port}`])
+      expect(client.call(['EVAL', FAIL, '1', 'a', text])).toMatch(/^-UNKNOWNOUTCOME .* \+multi \+exec/);
+    expect([client.call(INCREMENT), client.call('GET a')]).toEqual([6, '6']);
   });
 });
 
@@ -85,6 +87,45 @@ test('a script follows ASK and MOVED, and waits during TRYAGAIN', () => {
   own.until(() => own.proxy.forwarder.retries > retries + 3);
   move.finish();
   expect([...user.take(), user.call(INCREMENT)]).toEqual([5, 4]);
+});
+
+describe('for a user without MULTI', () => {
+  function logIn(rules: string) {
+    const own = new ProxyStage({ hasScripts: true });
+    const user = own.connect();
+    user.call(['FUNCTION', 'LOAD', "#!lua name=l\nredis.register_function('one', function() return 1 end)"]);
+    user.pipeline(`ACL SETUSER app on >secret ~* +@read +@write +@connection ${rules}`, 'AUTH app secret');
+    return { own, user };
+  }
+
+  test('a script follows ASK and MOVED, also after a long pause', () => {
+    const { own, user } = logIn('+@scripting');
+    expect(user.call(INCREMENT)).toBe(1);
+    const move = own.beginMove('a', own.ownerOf('b'));
+    move.migrate('a');
+    expect(user.pipeline(INCREMENT, INCREMENT)).toEqual([2, 3]);
+    own.sim.pass(61_000);
+    expect([user.call(INCREMENT), user.call('FCALL one 1 a')]).toEqual([4, 1]);
+    move.finish();
+    const { redirects } = own.proxy.forwarder;
+    expect([user.call(INCREMENT), own.proxy.forwarder.redirects]).toEqual([5, redirects + 1]);
+  });
+
+  test('scripts get their envelope back after the user has been given MULTI', () => {
+    const { own, user } = logIn('+@scripting');
+    user.call(INCREMENT);
+    own.connect().call('ACL SETUSER app +multi +exec');
+    own.sim.pass(61_000);
+    user.call(INCREMENT);
+    expect(user.call(['EVAL', FAIL, '1', 'a', TRYAGAIN])).toBe(`-${TRYAGAIN}`);
+  });
+
+  test('a MOVED without proof fails one call, and the next goes to the new owner', () => {
+    const { own, user } = logIn('+fcall');
+    expect(user.call('FCALL one 1 a')).toBe(1);
+    own.beginMove('a', own.ownerOf('b')).finish();
+    expect([user.call('FCALL one 1 a'), user.call('FCALL one 1 a')]).toEqual([containing('+multi +exec'), 1]);
+  });
 });
 
 test('an invalidation that Redis 6 puts inside the reply of EXEC is not one of its elements', () => {

@@ -19,6 +19,8 @@ const MAX_LINGERING_SETS = 32;
 
 /** At most one link to each node, opened on first use. */
 export class LinkSet {
+  /** Null unless a node has denied this login MULTI or EXEC around a script. It is then the time to ask again. */
+  retryMultiAt: number | null = null;
   /** The number of clients that share the set. */
   users = 0;
   unusedMs = 0;

@@ -17,6 +17,7 @@ import { NO_SLOT } from '../routing/keys.js';
 import type { Failure } from '../routing/retry.js';
 import type { ProxyClient } from './client.js';
 import type { ScriptEnvelope } from './script-envelope.js';
+import type { ScriptProbes } from './script-probes.js';
 
 const INITIAL_BYTES = 128;
 /** A call with a larger buffer is not reused. */
@@ -71,6 +72,8 @@ export class Call implements Receiver {
   /** True if the latest attempt was sent in `envelope`. */
   wasEnveloped = false;
   envelope: ScriptEnvelope | null = null;
+  /** The probes around the latest attempt, if it had any. */
+  probes: ScriptProbes | null = null;
   failure: Failure | null = null;
   failures = 0;
   /** The time of the first attempt, to the latest tick. */

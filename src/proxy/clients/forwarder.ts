@@ -21,13 +21,14 @@ import { decideRetry, describeFailure, type Failure, failureOf, findOvertaken } 
 import type { Call, CallOptions } from './call.js';
 import type { ProxyClient } from './client.js';
 import { RESULT_OFFSET, ScriptEnvelope } from './script-envelope.js';
+import { ScriptProbes } from './script-probes.js';
 
 /**
  * A request of a client that has left follows a redirect only if it is younger than this. A node that was paused or cut
  * off redirects much later, when the client has long given up.
  */
 export const PROMPT_MS = 500;
-/** How long a link sends scripts without an envelope after its node has refused one. Each NOPERM enters the ACL log. */
+/** How long scripts are sent without an envelope after a node has refused one. Each NOPERM enters the ACL log. */
 const BARE_MS = 1000;
 const BARE_AFTER_NOPERM_MS = 60_000;
 const ABORTED_BECAUSE = /^EXECABORT .*?because of: /;
@@ -57,15 +58,33 @@ export class Forwarder {
     options?.beforeSend?.(link);
     if (call.script !== '') this.proxy.scripts.ensureLoaded(link, call.script);
     if (options !== null) for (const sha of options.scripts ?? []) this.proxy.scripts.ensureLoaded(link, sha);
+    // EXEC would end the client's WATCH.
+    call.wasEnveloped = call.isScript && client.watch?.link !== link && this.acceptsEnvelope(client, link);
+    const needsProbes = call.isScript && !call.wasEnveloped && !call.isRepeatable && call.slot !== NO_SLOT;
+    call.probes = needsProbes ? new ScriptProbes(call, link) : null;
+    call.probes?.sendFirst();
     // Each of these applies to the next command only, so they exclude each other. Tracking a key too many is harmless.
     if (call.wasAsking) link.send(['ASKING'], IGNORE_REPLY);
     else if (call.isUntracked) link.send(['CLIENT', 'CACHING', 'NO'], IGNORE_REPLY);
     if (options !== null) this.prepareTaskCall(call, link, options);
-    // EXEC would end the client's WATCH.
-    call.wasEnveloped = call.isScript && client.watch?.link !== link && this.proxy.nowMs >= link.bareScriptsUntil;
+    if (call.probes !== null) return call.probes.sendRest();
     if (call.wasEnveloped) return (call.envelope ??= new ScriptEnvelope(call)).send(link);
     link.write(call.bytes, call.view, call.length);
     link.expect(call);
+  }
+
+  /** After NOPERM, an empty transaction asks again. A script in a refused envelope would have no probes either. */
+  private acceptsEnvelope({ sharedLinks: links }: ProxyClient, link: Link): boolean {
+    const { nowMs } = this.proxy;
+    if (links.retryMultiAt === null) return nowMs >= link.bareScriptsUntil;
+    if (nowMs < links.retryMultiAt) return false;
+    links.retryMultiAt = nowMs + BARE_AFTER_NOPERM_MS;
+    const onExec = (reply: Buffer): void => {
+      if (!isError(reply)) links.retryMultiAt = null;
+    };
+    link.send(['MULTI'], IGNORE_REPLY);
+    link.send(['EXEC'], receiver(onExec));
+    return false;
   }
 
   private primaryFor({ options, slot }: Call): BackendNode | null {
@@ -92,9 +111,18 @@ export class Forwarder {
 
   onReply(call: Call, bytes: Uint8Array, view: DataView, start: number, end: number): void {
     if (call.options?.isBlocking === true && call.link !== null) call.link.isBlocked = false;
+    if (call.probes !== null) return this.onProbed(call, call.probes, bytes.subarray(start, end));
     const envelope = call.wasEnveloped ? call.envelope : null;
     if (bytes[start] === ERROR_TYPE) this.onError(call, copyOf(bytes, start, end - start), envelope);
     else this.onResult(call, bytes, view, envelope === null ? start : start + RESULT_OFFSET, end);
+  }
+
+  private onProbed(call: Call, probes: ScriptProbes, lastReply: Uint8Array): void {
+    const reply = probes.ownReply;
+    const failure = isError(reply) ? this.failureIn(call, reply, probes.agreeWith(lastReply)) : null;
+    call.probes = null;
+    if (failure === null) this.onResult(call, reply, viewOf(reply), 0, reply.length);
+    else this.onFailure(call, failure);
   }
 
   private onError(call: Call, lastReply: Buffer, envelope: ScriptEnvelope | null): void {
@@ -122,7 +150,7 @@ export class Forwarder {
     if (link !== null && (options ?? spec)?.isWrite === true) client.noteWrite(link);
   }
 
-  private failureIn(call: Call, reply: Buffer): Failure | null {
+  private failureIn(call: Call, reply: Buffer, probesAgree = false): Failure | null {
     const { leadingError, options, slot, link } = call;
     const text = lineOf(reply);
     if (text.startsWith('EXECABORT') && options?.leadingReplies !== undefined) {
@@ -133,8 +161,11 @@ export class Forwarder {
     if (!call.isScript || failure === null) return failure;
     // A node redirects only the request's own slot, and never to itself. Anything else is the script's result.
     if ('slot' in failure && (failure.slot !== slot || failure.address === link?.node.address)) return null;
-    const reason = `outside a transaction, "${text}" may be the node's refusal or the script's result`;
-    return call.isRepeatable ? failure : { kind: 'lost', reason };
+    if (call.isRepeatable || (probesAgree && 'slot' in failure)) return failure;
+    // Later calls go to the new owner. If the script has made the redirect up, that node sends them back.
+    if (failure.kind === 'moved') this.follow(call, failure);
+    const doubt = `outside a transaction, "${text}" may be the node's refusal or the script's result`;
+    return { kind: 'lost', reason: `${doubt}. Give the user +multi +exec if it lacks them.` };
   }
 
   /** `text` is the node's own error. A node that is out of memory queues nothing, but still runs a script alone. */
@@ -146,9 +177,10 @@ export class Forwarder {
     return { kind: 'refused', reason: cause };
   }
 
-  private avoidEnvelopes({ link }: Call, cause: string): void {
-    const ms = cause.startsWith('NOPERM') ? BARE_AFTER_NOPERM_MS : BARE_MS;
-    if (link !== null) link.bareScriptsUntil = this.proxy.nowMs + ms;
+  private avoidEnvelopes({ client, link }: Call, cause: string): void {
+    const { nowMs } = this.proxy;
+    if (cause.startsWith('NOPERM')) client.sharedLinks.retryMultiAt = nowMs + BARE_AFTER_NOPERM_MS;
+    else if (link !== null) link.bareScriptsUntil = nowMs + BARE_MS;
   }
 
   onFailure(call: Call, cause: Failure): void {
