@@ -8,7 +8,7 @@
 import { existsSync, rmSync } from 'node:fs';
 import { fieldOf } from '../../client/info.js';
 import { withBusPorts } from '../../deploy/ports.js';
-import { settingsIn, valueIn, withSettings } from '../../deploy/redis-conf.js';
+import { type Setting, settingsIn, valueIn, withSettings } from '../../deploy/redis-conf.js';
 import { serverCommand } from '../../deploy/spawn.js';
 import { refusedDirective } from '../../embed/directive-check.js';
 import { isPortFree } from '../../server/net/port-probe.js';
@@ -34,12 +34,16 @@ import { type Job, labelOf, settingsOf } from './job.js';
 import { needsRestart, overlap } from './keys.js';
 import { reshape } from './reshape.js';
 import { setPaused } from '../../tools/running/processes.js';
+import { NoRoom } from '../../tools/admin/room.js';
+import { serviceIn } from './like.js';
 
 /** A foreground `sextet up` gives up a directory when its nodes have stopped. */
 const CLAIM_POLLING = { everyMs: 20, atMostMs: 10_000 };
 
+const NO_LIMITS = { maxmemory: '0', 'maxmemory-policy': 'noeviction' };
+
 export function hasEdits({ edits }: Job): boolean {
-  return edits !== null && (edits.hasNewShape || edits.keys.length + edits.directives.length > 0);
+  return edits !== null && (edits.hasNewShape || edits.hasNewUsers || edits.keys.length + edits.directives.length > 0);
 }
 
 async function withNodes<T>(
@@ -72,8 +76,13 @@ export function mustRestart({ edits, options, dir }: Job): boolean {
     edits.entries[key] === undefined || edits.before.flags[key] !== edits.entries[key];
   const hasOtherPorts = options.namedPorts.length > 0 && String(options.namedPorts) !== String(portsIn(dir));
   const changesPorts = edits.hasNewShape || edits.keys.some((key) => overlap(key, 'port'));
-  const hasSettings = edits.directives.length > 0 || edits.keys.some((key) => needsRestart(key) && isNew(key));
+  const hasSettings =
+    edits.directives.length > 0 || edits.hasNewUsers || edits.keys.some((key) => needsRestart(key) && isNew(key));
   return hasSettings || options.forgetsPorts || (hasOtherPorts && changesPorts);
+}
+
+function newSettingsOf({ dir, options }: Job): readonly Setting[] {
+  return userSettingsOf(dir, { ...options, settings: settingsOf(options) }, options.shape.nodes).settings;
 }
 
 /** Throws if the edits would fail or lose data. `all` has the other deployments too, which may give up a port. */
@@ -82,7 +91,7 @@ export async function checkEdits(job: Job, all: readonly Job[], root: string): P
   const refuse = (problem: string): never => {
     throw new UserError(`Cannot apply ${FILE_NAME}, and nothing has changed. ${problem}`);
   };
-  const { settings } = userSettingsOf(dir, { ...options, settings: settingsOf(options) }, options.shape.nodes);
+  const settings = newSettingsOf(job);
   const lines = settingsIn(withSettings('', settings)).filter(([name]) => name !== '');
   const compat = valueIn(withSettings(dir.firstConfig, settings), 'compat') as typeof options.compat;
   const refused =
@@ -113,15 +122,39 @@ export async function applyShape(job: Job, terminal: Terminal, root: string): Pr
   terminal.print(`${labelOf(job)}Applying ${FILE_NAME}: ${describeEdits(edits).join('; ')}.`);
   if (!edits.hasNewShape) return;
   const wasRunning = await hasRunningNodes(dir);
-  if (wasRunning)
-    await terminal.withProgress((progress) => startStopped(dir, serverCommand(root, process.env), progress));
   // The user may have changed the ports because the old ones are in use.
-  else await resume(job, edits.keys.some((key) => overlap(key, 'port')) ? 0 : null, terminal, root);
+  const port = edits.keys.some((key) => overlap(key, 'port')) && !wasRunning ? 0 : null;
+  if (serviceIn(dir)?.isSingleShard) {
+    // The nodes of this service cannot change, so they leave it first.
+    if (wasRunning) await stopForRestart(job, terminal);
+    await resume(job, port, terminal, root, newSettingsOf(job));
+  } else if (!wasRunning) await resume(job, port, terminal, root);
+  else await terminal.withProgress((progress) => startStopped(dir, serverCommand(root, process.env), progress));
   try {
-    await reshape(dir, edits, labelOf(job), terminal, root);
+    await withNewLimits(job, () => reshape(dir, edits, labelOf(job), terminal, root));
   } finally {
     if (!wasRunning) await stop(job, terminal);
   }
+}
+
+/** A move must check for room under the limits that the nodes have after the restart, which would evict the rest. */
+async function withNewLimits(job: Job, work: () => Promise<void>): Promise<void> {
+  const limitsIn = (config: string): string[] =>
+    Object.entries(NO_LIMITS).flatMap(([name, usual]) => [name, valueIn(config, name) ?? usual]);
+  const { firstConfig } = job.dir;
+  const [before, after] = [limitsIn(firstConfig), limitsIn(withSettings(firstConfig, newSettingsOf(job)))];
+  if (String(before) === String(after)) return work();
+  const set = (limits: readonly string[]): Promise<void> =>
+    withNodes(job.dir, async (nodes) => {
+      for (const { member, connection } of nodes)
+        if (!member.isSentinel) await connection?.call('CONFIG', 'SET', ...limits);
+    });
+  await set(after);
+  await work().catch(async (error) => {
+    // A refusal comes before any key has moved, so the keys still fit.
+    if (error instanceof NoRoom && !error.message.includes('slots have moved')) await set(before);
+    throw error;
+  });
 }
 
 /** Stops the nodes so that the next start has their keys, and what the user has set while they were running. */
@@ -163,8 +196,14 @@ async function stop(job: Job, terminal: Terminal): Promise<void> {
   for (const name of killed) terminal.printError(labelOf(job) + describeKilled(name));
 }
 
-/** Starts a stopped deployment in the background, with the settings in its directory. */
-export async function resume({ dir, layout }: Job, port: 0 | null, terminal: Terminal, root: string): Promise<void> {
+/** Starts a stopped deployment in the background, with the settings in its directory and any new `settings`. */
+export async function resume(
+  { dir, layout }: Job,
+  port: 0 | null,
+  terminal: Terminal,
+  root: string,
+  settings: readonly Setting[] = [],
+): Promise<void> {
   const claim = await until(() => claimDirectory(dir.path), CLAIM_POLLING);
   if (claim === null) throw new UserError(`Another "sextet up" is using ${dir.displayPath}`);
   try {
@@ -174,7 +213,7 @@ export async function resume({ dir, layout }: Job, port: 0 | null, terminal: Ter
       ...layout,
       ...shape,
       port,
-      settings: [],
+      settings,
       keepsConf: true,
       server: serverCommand(root, process.env),
     };

@@ -14,13 +14,15 @@ export interface Drift {
   readonly flags: readonly string[];
 }
 
+const INVALID = 'it has a mistake that you must correct first: ';
+
 export function driftOf({ options, source }: Deployment<{ dir: string }>): Drift {
   try {
     const edits = source ? editsIn(new ClusterDirectory(options.dir), source) : null;
     return edits === null ? { edits: [], flags: [] } : { edits: describeEdits(edits), flags: describeFlags(edits) };
   } catch (error) {
     if (!(error instanceof UsageError || error instanceof UserError)) throw error;
-    return { edits: [`it is invalid (${error.message})`], flags: [] };
+    return { edits: [`${INVALID}${error.message}`], flags: [] };
   }
 }
 

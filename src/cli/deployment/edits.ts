@@ -24,6 +24,8 @@ export interface Edits {
   readonly hasNewShape: boolean;
   /** The directives that have changed in the user's redis.conf. */
   readonly directives: readonly string[];
+  /** True if the ACL file has changed. */
+  readonly hasNewUsers: boolean;
 }
 
 /** A table's `replicas` must not change its number of primaries, as it would within the six nodes of plain `up`. */
@@ -52,7 +54,8 @@ export function editsIn(dir: ClusterDirectory, source: Source<unknown>): Edits |
     (key) => before.file[key] !== entries[key] && !SHAPE_KEYS.includes(key) && key !== 'dir',
   );
   const hasNewShape = spec.shape.nodes !== before.shape.nodes || spec.shape.replicas !== before.shape.replicas;
-  return { before, spec, entries, keys, hasNewShape, directives: keys.includes('conf') ? [] : editedDirectives(dir) };
+  const directives = keys.includes('conf') ? [] : editedDirectives(dir);
+  return { before, spec, entries, keys, hasNewShape, directives, hasNewUsers: dir.hasEditedUsers(description) };
 }
 
 const UNKNOWN = '';
@@ -74,17 +77,18 @@ function inferred(dir: ClusterDirectory, description: ClusterDescription, entrie
 }
 
 /** Returns one phrase for each difference. */
-export function describeEdits({ before, spec, entries, keys, hasNewShape, directives }: Edits): string[] {
+export function describeEdits({ before, spec, entries, keys, hasNewShape, directives, hasNewUsers }: Edits): string[] {
   const describeKey = (key: string): string => {
     const [name, from, to] = [key.replace(/^config /, ''), before.file[key], entries[key]];
     if (to === undefined) return `${name} was removed`;
     if (isSecret(key)) return `${name} ${from === undefined ? 'was added' : 'has changed'}`;
-    return from ? `${name} has changed from ${from} to ${to}` : `${name} is now ${to}`;
+    return from ? `${name} has changed from ${from} to ${to || '""'}` : `${name} is now ${to || '""'}`;
   };
   return [
     ...(hasNewShape ? describeShapes(before.shape, spec.shape) : []),
     ...keys.map(describeKey),
     ...directives.map((name) => `${name} has changed in the redis.conf`),
+    ...(hasNewUsers ? ['the ACL file has changed'] : []),
   ];
 }
 

@@ -1,4 +1,5 @@
 /** Decides what `sextet up` starts a deployment with, from its options and from what its directory holds. */
+import { join } from 'node:path';
 import { passwordSettings, profileSettings } from '../../deploy/conf.js';
 import { DEFAULT_PORTS } from '../../deploy/defaults.js';
 import { exposureSettings } from '../../deploy/exposure.js';
@@ -19,7 +20,7 @@ import {
   type Member,
 } from '../../tools/up/cluster-directory.js';
 import type { Layout } from '../../tools/up/port-plan.js';
-import { UserError } from '../../tools/user-error.js';
+import { orNull, UserError } from '../../tools/user-error.js';
 import { checkRestOptions } from '../cluster/local-rest.js';
 import { checkSeed } from './options.js';
 import { directoryOf } from '../servers.js';
@@ -29,6 +30,7 @@ import { entriesOf, overlap, PORT_KEYS, type Removal, SHAPE_KEYS, withoutKeys, w
 import { specIn } from './layout.js';
 import { serviceIn } from './like.js';
 import type { Deployment } from './selection.js';
+import { DEFAULT_DIR } from '../common-options.js';
 
 /** A deployment on its way through `up`. */
 export interface Job {
@@ -65,7 +67,9 @@ export function jobOf(
   const { name, otherPorts = [], optionsFromFile = [] } = deployment;
   const dir = new ClusterDirectory(deployment.options.dir);
   const { given, edits, applied } = withTable(deployment, dir, isRunning);
-  const options = withRemoval(specIn(dir, given, name), edits?.keys ?? [], applied?.flags ?? {});
+  const outdated = [...(edits?.keys ?? []), ...(edits?.hasNewUsers && !applied?.flags.password ? ['password'] : [])];
+  const options = withRemoval(specIn(dir, given, name), outdated, applied?.flags ?? {});
+  checkMovedDirectory(deployment, dir);
   if (options.dir === DEFAULT_DEV_DIR) directoryOf(options).refuseIfDevelopment(); // it may be in a parent folder
   if (options.like === null && !options.resets.includes('managed-service')) checkProxy(options, dir);
   checkDurability(options, dir);
@@ -140,6 +144,17 @@ function tablePorts(
   return port && String(ports) === String(portsFrom(port, ports.length))
     ? { port, ports: null }
     : { port: null, ports };
+}
+
+/** A new `dir` would start empty, beside the data that the table has had so far. */
+function checkMovedDirectory({ name, source }: Deployment<UpOptions>, dir: ClusterDirectory): void {
+  if (name === null || !source?.table().has('--dir') || dir.describe() !== null) return;
+  const usual = new ClusterDirectory(join(source.folder, DEFAULT_DIR, name));
+  if (orNull(() => usual.describe()) === null) return;
+  throw new UserError(
+    `the table has a new dir, but the data is in ${usual.displayPath}. Run "sextet down", and move that directory ` +
+      `to ${dir.displayPath} or delete it`,
+  );
 }
 
 /** `resolveSpec` knows only the service of the options, and a directory keeps that of an earlier start. */

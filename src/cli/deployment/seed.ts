@@ -1,6 +1,6 @@
 /** The `seed` of a deployment of `up`: fills a new one, and remembers the file for `reset`. */
 import { relative, resolve } from 'node:path';
-import { loadSeed } from '../../tools/copy/seed.js';
+import { loadSeed, type SeedTarget } from '../../tools/copy/seed.js';
 import { totalKeys } from '../../tools/net/databases.js';
 import { type Location, withDeployment } from '../../tools/net/deployment.js';
 import { EMPTY_WRITE, primariesOf, replicasOf } from '../../tools/admin/operations.js';
@@ -11,6 +11,7 @@ import { counted, UserError } from '../../tools/user-error.js';
 import { Meter } from '../copy/output.js';
 import type { Terminal } from '../terminal.js';
 import { type Job, labelOf } from './job.js';
+import { settingsIn } from '../../deploy/redis-conf.js';
 
 const REPLICA_TIMEOUT_MS = 10_000;
 
@@ -41,7 +42,8 @@ export async function fill(
   terminal: Terminal,
   root: string,
 ): Promise<string> {
-  const loaded = await loadWithMeter(path, await locationOf(dir), isReset, terminal, root);
+  const target = { location: await locationOf(dir), settings: settingsIn(dir.firstConfig) };
+  const loaded = await loadWithMeter(path, target, isReset, terminal, root);
   await withSurvey({ dir, description: dir.describe()! }, (survey) =>
     Promise.all(
       primariesOf(survey).map(async (primary) => {
@@ -56,7 +58,7 @@ export async function fill(
 
 export async function loadWithMeter(
   path: string | null,
-  target: Location,
+  target: SeedTarget,
   isReset: boolean,
   terminal: Terminal,
   root: string,

@@ -21,6 +21,7 @@ import { defaultDirectives } from '../../deploy/defaults.js';
 import type { EmbeddedServer } from '../../embed/in-process/server.js';
 import { loadWithMeter } from '../deployment/seed.js';
 import { tlsOf } from '../../tools/tls/secure.js';
+import { profileSettings } from '../../deploy/conf.js';
 
 /** Returns a deployment for each plan, and then the replicas of standalone servers. If one fails, closes all. */
 export async function startDeployments(
@@ -63,7 +64,13 @@ async function fill(target: Deployment, plan: Plan, terminal: Terminal, root: st
   const tls = server.tls ? tlsOf({ cacert: null, cert, key, insecure: true }) : null;
   const credentials = { user: null, password: server.password ?? null, tls };
   const location = { addresses: [{ host: server.host, port: server.port }], credentials, sentinel: null };
-  await loadWithMeter(plan.seed, location, false, terminal, root);
+  await loadWithMeter(
+    plan.seed,
+    { location, settings: [...profileSettings(plan), ...plan.settings] },
+    false,
+    terminal,
+    root,
+  );
   // The check is for the commands of the application.
   (server as EmbeddedServer).findings?.takeReport();
 }

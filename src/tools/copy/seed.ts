@@ -13,9 +13,10 @@ import { Connection } from '../net/connection.js';
 import { type Location, withDeployment } from '../net/deployment.js';
 import { counted, UserError, withFile } from '../user-error.js';
 import { copyOnce } from './copy.js';
-import { type Job, type Report, selectionOf } from './job.js';
+import { type Job, Report, selectionOf } from './job.js';
 import { withTemporaryServer } from './temporary-server.js';
 import { flush } from './transfer.js';
+import { linesOf, type Setting } from '../../deploy/redis-conf.js';
 
 const BATCH_COMMANDS = 5000;
 /** Nothing but keys, indexes and functions reaches the target, so a command with another effect must fail. */
@@ -26,10 +27,16 @@ interface Line {
   readonly args: readonly Buffer[];
 }
 
+export interface SeedTarget {
+  readonly location: Location;
+  /** The directives of its servers. The commands of a seed must be ones that these servers have. */
+  readonly settings: readonly Setting[];
+}
+
 /** With `isReset`, the seed replaces all keys and functions. A null `path` stands for no data. */
 export async function loadSeed(
   path: string | null,
-  target: Location,
+  { location: target, settings }: SeedTarget,
   isReset: boolean,
   report: Report,
   root: string,
@@ -42,11 +49,15 @@ export async function loadSeed(
   if (path === null) return withDeployment(target, (to) => flush(to, true));
   if (isText(path)) {
     const lines = commandsIn(path);
-    await withTemporaryServer(root, null, async (source) => {
-      await run(lines, path, source);
-      await copyOnce(source, target, job, root);
-    });
-  } else await copyOnce(path, target, job, root);
+    const profile = linesOf(settings.filter(([name]) => ['compat', 'loadmodule'].includes(name)));
+    const fill = (source: Location) => run(lines, path, source).then(() => copyOnce(source, target, job, root));
+    await withTemporaryServer(root, null, fill, profile);
+  } else {
+    // The file may come from a newer server, with values that the target cannot hold.
+    const trial = new Report({ note: () => {}, problem: (problem) => report.problem(problem) });
+    if (isReset) await copyOnce(path, target, { ...job, isDryRun: true, report: trial }, root);
+    if (report.problems === 0) await copyOnce(path, target, job, root);
+  }
   if (report.problems > 0)
     throw new UserError(`Cannot load ${counted(report.problems, 'item', 'items')} of the seed ${path}`);
 }

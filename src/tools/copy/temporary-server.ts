@@ -12,12 +12,22 @@ import { ClusterDirectory } from '../up/cluster-directory.js';
 import { killNode, type NodeProcess, startNode, StartupError, whenReady } from '../up/launch.js';
 
 const DATABASES = 1024;
+/** The profile redis-8 can hold every value that the other profiles can. */
+const WIDEST_PROFILE = [
+  'compat redis-8',
+  'lua-enable-deprecated-api yes', // for setfenv
+  ...MODULE_NAMES.map((name) => `loadmodule ${moduleFile(name)}`),
+];
 
-/** `root` is the root directory of this package. `addAof` puts an AOF into the server's directory, for it to load. */
+/**
+ * `root` is the root directory of this package. `addAof` puts an AOF into the server's directory, for it to load.
+ * `profile` has the lines that select the commands and the modules.
+ */
 export async function withTemporaryServer<T>(
   root: string,
   addAof: ((directory: string) => void) | null,
   use: (location: Location) => Promise<T>,
+  profile: readonly string[] = WIDEST_PROFILE,
 ): Promise<T> {
   const directory = withFile(tmpdir(), () => mkdtempSync(join(tmpdir(), 'sextet-copy-')));
   try {
@@ -25,7 +35,7 @@ export async function withTemporaryServer<T>(
     const port = await findPort(anywhereFrom(Math.random()));
     if (port === null) throw new UserError('Cannot find a free port for a temporary server');
     const password = randomBytes(16).toString('hex');
-    withFile(directory, () => writeFileSync(join(directory, 'redis.conf'), configOf(port, password)));
+    withFile(directory, () => writeFileSync(join(directory, 'redis.conf'), configOf(port, password, profile)));
     const member = { name: basename(directory), port };
     const server = startNode(new ClusterDirectory(dirname(directory)), member, serverCommand(root, {}));
     server.lend(); // the server then cleans up even if this process is killed
@@ -41,13 +51,11 @@ export async function withTemporaryServer<T>(
   }
 }
 
-/** The profile redis-8 can hold every value that the other profiles can. */
-function configOf(port: number, password: string): string {
+function configOf(port: number, password: string, profile: readonly string[]): string {
   return [
-    ...[`bind ${LOCALHOST}`, `port ${port}`, `requirepass ${password}`, 'compat redis-8', `databases ${DATABASES}`],
-    'lua-enable-deprecated-api yes', // for setfenv
+    ...[`bind ${LOCALHOST}`, `port ${port}`, `requirepass ${password}`, ...profile, `databases ${DATABASES}`],
     ...['appendonly yes', 'aof-load-truncated no', 'auto-aof-rewrite-percentage 0'],
-    ...['save ""', 'repl-diskless-sync-delay 0', ...MODULE_NAMES.map((name) => `loadmodule ${moduleFile(name)}`), ''],
+    ...['save ""', 'repl-diskless-sync-delay 0', ''],
   ].join('\n');
 }
 

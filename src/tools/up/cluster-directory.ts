@@ -83,6 +83,8 @@ export interface ClusterDescription {
   readonly namedPorts?: NamedPorts;
   /** The user's redis.conf at the last start. */
   readonly conf?: ConfRecord;
+  /** The hash of the ACL file that the nodes have loaded. */
+  readonly usersHash?: string | undefined;
   readonly applied?: Applied;
   readonly seed?: SeedRecord | undefined;
   /** The keys that sextet.toml had at the last `up` of 0.9.0. Later releases write `applied` instead. */
@@ -444,6 +446,16 @@ export class ClusterDirectory {
     );
   }
 
+  /** The hash of the user's ACL file. A relative path names a file of the node. */
+  get usersHash(): string | undefined {
+    const path = valueIn(this.firstConfig, 'aclfile') ?? '';
+    return isAbsolute(path) && existsSync(path) ? hashOf(userLinesOf(path)) : undefined;
+  }
+
+  hasEditedUsers({ usersHash }: ClusterDescription): boolean {
+    return usersHash !== undefined && usersHash !== this.usersHash;
+  }
+
   /** Like `loginOf`, with the paths of the certificates instead of their content. */
   accessOf(description: ClusterDescription): { password: string | null; tlsFiles: TlsClientOptions | null } {
     const first = description.members.find((member) => this.hasConfig(member));
@@ -454,7 +466,8 @@ export class ClusterDirectory {
       const value = valueIn(conf, name);
       return value ? resolve(this.dirOf(first), value) : null;
     };
-    const users = fileOf('aclfile');
+    // After an edit of the ACL file, the nodes still have the password that `requirepass` repeats.
+    const users = this.hasEditedUsers(description) ? null : fileOf('aclfile');
     const password = passwordIn(users !== null && existsSync(users) ? `${conf}\n${userLinesOf(users)}` : conf) || null;
     if (!isSecure(conf)) return { password, tlsFiles: null };
     const [cacert, cacertdir] = [fileOf('tls-ca-cert-file'), fileOf('tls-ca-cert-dir')];

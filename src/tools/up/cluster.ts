@@ -130,6 +130,8 @@ async function tryStartCluster(
     }
     description = { ...withJoining(dir, dir.withCurrentPath(description), description.members), origin: dir.identity };
     await dir.prepare(description, settings, options.metricsPort ?? null, options.firstSettings);
+    if (dir.usersHash !== description.usersHash)
+      dir.record((description = { ...description, usersHash: dir.usersHash }));
     dir.loginOf(description); // throws if a certificate is unreadable
     const fromAof = await recoverData(dir, description, description.members, previous === null, progress);
     await regroupNodes(dir, description, options.server, fromAof, progress);

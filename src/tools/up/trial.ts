@@ -19,6 +19,7 @@ import { save } from './recovery/data.js';
 const LOADING = /^(compat|loadmodule|(cluster-)?databases|proto-max-bulk-len)$/;
 const LIMITS = /^maxmemory(-policy)?$/;
 const FILES = { dbfilename: 'dump.rdb', appenddirname: 'appendonlydir' };
+const NAMES = { ...FILES, appendfilename: 'appendonly.aof' };
 const COPIED = /^(dbfilename|appenddirname|appendfilename|appendonly|cluster-enabled)$/;
 
 const matching = (config: string, names: RegExp): Setting[] => settingsIn(config).filter(([name]) => names.test(name));
@@ -35,6 +36,12 @@ export async function objectionTo(
   const after = withSettings(before, settings);
   const differs = (names: RegExp): boolean =>
     String(linesOf(matching(before, names)).sort()) !== String(linesOf(matching(after, names)).sort());
+  const renamed = Object.entries(NAMES).find(
+    ([name, usual]) => (valueIn(before, name) ?? usual) !== (valueIn(after, name) ?? usual),
+  );
+  if (renamed) return `it would not find its files under another ${renamed[0]}`;
+  if (settings.some(([name]) => /^(replica|slave)of$/.test(name)) && differs(/^(replica|slave)of$/))
+    return 'its keys would make way for those of another primary';
   if (!differs(LOADING) && !differs(LIMITS)) return null;
   if (connection && fieldOf(await connection.text('INFO', 'persistence'), 'aof_enabled') === '0')
     await save(connection);

@@ -44,10 +44,13 @@ test('an edit that would lose keys or cannot start is refused before anything st
   for (const [keys, reason] of [
     [`${usual}\nconfig = { databases = 2 }`, 'it would not start'],
     [`${usual}\nconfig = { maxmemory = "4mb", maxmemory-policy = "allkeys-lru" }`, 'would be evicted'],
+    [`${usual}\nconfig = { appendfilename = "app.aof" }`, 'under another appendfilename'],
   ]) {
     project.write(server(keys));
     expect(project.run('up --detach')).toMatchObject({ code: 1, err: expect.stringContaining(reason) });
   }
+  project.write(server(`${usual}\ndir = "data"`));
+  expect(project.run('up --detach').err).toContain('the data is in sextet-data');
   project.write('[cache]\nport = 0\n');
   expect(project.run('up --detach').err).toContain('Keep that mode');
   project.write(server(usual));
@@ -110,4 +113,42 @@ test.skipIf(isWindows)('two up at once apply an edit once, and take the nodes ov
   expect(await Promise.all([foreground, ...both].map(({ ended }) => ended))).toEqual([0, 0, 0]);
   expect(both.filter(({ out }) => out.includes('Restarting'))).toHaveLength(1);
   expect([get(project, 'hz'), project.ok('cli get a')]).toEqual(['20', '1']);
+});
+
+test('fewer primaries are refused if their keys do not fit the new maxmemory', () => {
+  const project = new Project();
+  project.write('[main]\nprimaries = 2\nport = 0\n');
+  project.ok('up --detach');
+  for (const key of ['a', 'b']) project.ok(`cli -c setrange ${key} 6000000 x`);
+  project.write('[main]\nprimaries = 1\nport = 0\nconfig = { maxmemory = "11mb", maxmemory-policy = "allkeys-lru" }\n');
+  expect(project.run('up --detach')).toMatchObject({ code: 1, err: expect.stringContaining('has room for') });
+  expect([project.status().nodes.map(({ keys }) => keys), get(project, 'maxmemory')]).toEqual([[1, 1], '0']);
+});
+
+test('up applies an edited ACL file, and sextet logs in meanwhile', () => {
+  const project = new Project();
+  const users = (rule: string) => project.write(`user default on ${rule} ~* &* +@all\n`, 'users.acl');
+  users('>one');
+  project.write(server('port = 0\nconfig = { aclfile = "users.acl" }'));
+  project.ok('up --detach');
+  project.ok('cli set a 1');
+  for (const [rule, login] of [
+    ['>two', 'default:two@'],
+    ['nopass', '//127'],
+  ]) {
+    users(rule);
+    expect(project.status()).toMatchObject({ edits: ['the ACL file has changed'], nodes: [{ keys: 1 }] });
+    project.ok('up --detach');
+    expect([project.ok('env'), project.ok('cli get a')]).toEqual([expect.stringContaining(login), '1']);
+  }
+});
+
+test('a deployment leaves a service with a fixed shape before its nodes change', () => {
+  const project = new Project();
+  project.write('[main]\nport = 0\nlike = "elasticache-serverless"\n');
+  project.ok('up --detach');
+  project.ok('cli -c set a 1');
+  project.write('[main]\nport = 0\nlike = "redis:8"\nprimaries = 1\n');
+  project.ok('up --detach');
+  expect(project.status()).toMatchObject({ state: 'ok', nodes: [{ keys: 1 }] });
 });

@@ -45,6 +45,7 @@ test('reset returns the keys, functions and roles of a cluster to its seed, whic
 test.each([
   ['CONFIG SET hz 20', 'seed.redis:1: a seed can only have commands for keys'],
   ['SET a 1\nSET b "2', 'seed.redis:2: the line has unbalanced quotes'],
+  ['HSET h f v\nHEXPIRE h 1000 FIELDS 1 f', 'seed.redis:2: ERR unknown command'],
   ['MULTI\nSET a 1', 'has MULTI without EXEC'],
 ])('a first start fails with the seed %j, and leaves nothing behind', (text, message) => {
   const project = new Project();
@@ -81,4 +82,14 @@ test('inside exec, reset returns to the seed, which the cluster check does not c
   );
   expect(project.ok(`exec --tls --seed seed.redis -- ${process.execPath} a.cjs`)).toBe('1\n1');
   project.ok(`exec --check-cluster --seed seed.redis -- ${process.execPath} ${CLI_PATH} cli get a`);
+});
+
+test('reset deletes nothing if the servers cannot hold a value of the backup', () => {
+  const project = new Project();
+  project.write('HSET h f v\nHEXPIRE h 1000 FIELDS 1 f\n', 'seed.redis');
+  project.ok(`exec --like redis:8 --seed seed.redis -- ${process.execPath} ${CLI_PATH} backup newer`);
+  project.ok('up --detach --standalone --port 0');
+  project.ok('cli set own 1');
+  project.ok('up --detach --seed newer');
+  expect([project.run('reset').code, project.ok('cli keys *')]).toEqual([1, 'own']);
 });
