@@ -5,14 +5,12 @@ import { withoutArguments } from '../net/errors.js';
 import { arrayOf } from '../net/reply-decoder.js';
 import { firstFew } from '../user-error.js';
 import { ChangeError, Refusal } from './errors.js';
-import { ask, type CommandTarget, missingAfter } from './operations.js';
+import { ask, type CommandTarget, missingAfter, type Server } from './operations.js';
 import type { Operator } from './operator.js';
 import { copyUsers, describeUserGap, type Users, userGaps, usersOf } from './users.js';
 
 /** sextet and Valkey pass index definitions on by themselves, within seconds. */
 const INDEX_WAIT_MS = 10_000;
-
-type Server = CommandTarget & { readonly info: string };
 
 export interface Standing {
   /** True if clients do not use the node yet. Operators may restrict a node that is in use on purpose. */
@@ -82,20 +80,15 @@ async function libraryProviders({ progress }: Operator, sources: readonly Server
     // Functions exist since Redis 7.
     if (!wanted && Number.parseInt(fieldOf(from.info, 'redis_version'), 10) >= 7)
       progress.note(`No functions are copied, because ${from.member.name} refuses FUNCTION LIST.`);
-    const different = wanted && present ? differentLibraries(wanted, present) : [];
+    const different = [...(wanted ?? [])].filter(([name, code]) => present?.get(name)?.equals(code) === false);
     if (different.length > 0)
       throw new Refusal(
         `These function libraries have different code on ${from.member.name} and ${to.member.name}: ` +
-          `${different.join(', ')}\nLoad the right code on every primary with FUNCTION LOAD REPLACE, or remove the ` +
-          `library from ${to.member.name} with FUNCTION DELETE`,
+          `${different.map(([name]) => name).join(', ')}\nLoad the right code on every primary with ` +
+          `FUNCTION LOAD REPLACE, or remove the library from ${to.member.name} with FUNCTION DELETE`,
       );
     return [...(wanted?.keys() ?? [])].some((name) => !present?.has(name));
   });
-}
-
-/** Returns the names of the libraries that both sides have, with different code. */
-export function differentLibraries(a: ReadonlyMap<string, Buffer>, b: ReadonlyMap<string, Buffer>): string[] {
-  return [...a].filter(([name, code]) => b.get(name)?.equals(code) === false).map(([name]) => name);
 }
 
 /** Returns the source of each function library by its name, or null if the server refuses FUNCTION LIST. */

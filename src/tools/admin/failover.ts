@@ -2,7 +2,7 @@
 import type { NodeLine } from '../../client/cluster-nodes.js';
 import { inSyncNodesOf, isDurable } from '../../client/durability.js';
 import { formatAddress, resolveLoopback } from '../../client/address.js';
-import { fieldOf, parseInfo, replicasOf as connectedReplicasOf } from '../../client/info.js';
+import { field, fieldOf, parseInfo, replicasOf as connectedReplicasOf } from '../../client/info.js';
 import { firstFew, UserError } from '../user-error.js';
 import { type MissingData, missingDataOf } from './decisions.js';
 import { checkDefinitions } from './definitions.js';
@@ -10,6 +10,7 @@ import { amend, ChangeError, NodeDown, Refusal } from './errors.js';
 import { findOpenSlots, reopen } from './open-slots.js';
 import {
   findNode,
+  infoOf,
   isReplica,
   missingAfter,
   primariesOf,
@@ -188,10 +189,6 @@ async function promoteInCluster(replica: ReachableNode, mode: FailoverMode): Pro
   );
 }
 
-async function replicationField(node: ReachableNode, name: string): Promise<string> {
-  return fieldOf(String(await send(node, 'INFO', 'replication')), name);
-}
-
 /** Returns the address by which the primary knows a replica. FAILOVER TO accepts no other. */
 function addressAt(primary: ReachableNode | undefined, replica: ReachableNode) {
   const own = { host: replica.host, port: replica.member.port };
@@ -205,17 +202,17 @@ function addressAt(primary: ReachableNode | undefined, replica: ReachableNode) {
 async function handOver(primary: ReachableNode, replica: ReachableNode): Promise<void> {
   const { host, port } = addressAt(primary, replica);
   await waitUntil(primary, 'the replica to finish its synchronization', async () => {
-    const replicas = connectedReplicasOf(parseInfo(String(await send(primary, 'INFO', 'replication'))));
+    const replicas = connectedReplicasOf(await infoOf(primary, 'replication'));
     return replicas.some((one) => one.port === port && one.state === 'online')
       ? []
       : [`${replica.member.name} is not online`];
   });
   await send(primary, 'FAILOVER', 'TO', host, port, 'TIMEOUT', CATCH_UP_TIMEOUT_MS);
   await waitUntil(primary, 'the failover', async () => {
-    const state = await replicationField(primary, 'master_failover_state');
+    const state = field(await infoOf(primary, 'replication'), 'master_failover_state');
     return state === 'no-failover' ? [] : [`${primary.member.name} is in state ${state}`];
   });
-  if ((await replicationField(primary, 'role')) === 'master')
+  if (!(await isReplica(primary)))
     throw new UserError(
       `${primary.member.name} aborted the failover and is still the primary. See its log for the reason`,
     );
@@ -232,7 +229,8 @@ async function repoint(
   for (const node of others) await send(node, 'REPLICAOF', host, port);
   await saveRoles(shard);
   await waitUntil(promoted, 'the replicas to reconnect', async () => {
-    const states = await Promise.all(others.map((node) => replicationField(node, 'master_link_status')));
+    const infos = await Promise.all(others.map((node) => infoOf(node, 'replication')));
+    const states = infos.map((info) => field(info, 'master_link_status'));
     return others.filter((_, i) => states[i] !== 'up').map(({ member }) => `${member.name} has no link`);
   });
 }

@@ -6,7 +6,7 @@ import { decideJoin, knowsMember } from './decisions.js';
 import { awaitIndexes, checkDefinitions } from './definitions.js';
 import { NodeDown, Refusal } from './errors.js';
 import { hasKeys, introduce, leastReplicatedPrimary, renewId, replicate, requireSameDurability } from './membership.js';
-import { type CommandTarget, configOf, findNode, requireReachable, shardPrimaryOf, viewOf } from './operations.js';
+import { configOf, findNode, requireReachable, type Server, shardPrimaryOf, viewOf } from './operations.js';
 import type { Operator, Round } from './operator.js';
 import { requireCommands } from './permissions.js';
 import {
@@ -64,12 +64,7 @@ export function joinRound(operator: Operator, endpoint: Endpoint, role: Role): R
   };
 }
 
-async function join(
-  operator: Operator,
-  survey: Survey,
-  opened: CommandTarget & { readonly info: string },
-  role: Role,
-): Promise<string | null> {
+async function join(operator: Operator, survey: Survey, opened: Server, role: Role): Promise<string | null> {
   const view = await viewOf(opened);
   const { viewer } = view;
   const node = { ...opened, member: survey.nodes.find(({ id }) => id === viewer)?.member ?? opened.member };
@@ -108,7 +103,7 @@ async function join(
 }
 
 /** Logs in to the primary as its new replica would. Over TLS, a certificate may take the place of a password. */
-async function requireReplicationLogin(survey: Survey, node: CommandTarget, primary: ReachableNode): Promise<void> {
+async function requireReplicationLogin(survey: Survey, node: Server, primary: ReachableNode): Promise<void> {
   const { credentials } = survey;
   if (credentials.password === null) return;
   const [user, password] = await Promise.all([configOf(node, 'masteruser'), configOf(node, 'masterauth')]);

@@ -20,6 +20,7 @@ import {
   primariesOf,
   replyFailure,
   replicasOf,
+  type Server,
   send,
   spreadChanges,
   viewOf,
@@ -68,16 +69,14 @@ export function requireSameDurability(
 }
 
 /** Returns what keeps a node from joining a cluster, or null if it is empty. */
-export async function contentOf(
-  node: CommandTarget & { readonly info: string },
-): Promise<'peers' | 'keys' | 'slots' | null> {
+export async function contentOf(node: Server): Promise<'peers' | 'keys' | 'slots' | null> {
   const { viewer, lines } = await viewOf(node);
   if (lines.size > 1) return 'peers';
   if (await hasKeys(node)) return 'keys';
   return lines.get(viewer)?.slots.length === 0 ? null : 'slots';
 }
 
-export async function hasKeys(node: CommandTarget & { readonly info: string }): Promise<boolean> {
+export async function hasKeys(node: Server): Promise<boolean> {
   return keyCountsOf(parseInfo(node.info)).size > 0 || Number(await ask(node, 'DBSIZE')) > 0;
 }
 

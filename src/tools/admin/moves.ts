@@ -99,13 +99,9 @@ export async function checkMove(
 /** The nodes of a Valkey cluster can differ in `cluster-databases`. */
 async function requireDatabases({ from, to }: Transfer<ReachableNode>): Promise<void> {
   const last = Math.max(0, ...keyCountsOf(parseInfo(from.info)).keys());
-  const [reply] =
-    last === 0
-      ? []
-      : await askBatch(to, [
-          ['SELECT', last],
-          ['SELECT', 0],
-        ]);
+  if (last === 0) return;
+  const commands = [last, 0].map((database) => ['SELECT', database]);
+  const [reply] = await askBatch(to, commands);
   if (!(reply instanceof ReplyError)) return;
   throw new Refusal(
     `${from.member.name} has keys in database ${last}, but ${to.member.name} refuses to SELECT it: ${reply.text}\n` +

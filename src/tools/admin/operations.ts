@@ -39,6 +39,8 @@ export const EMPTY_WRITE = ['FUNCTION', 'RESTORE', Buffer.from('0a005d9b5c400f7f
 
 export type CommandTarget = Pick<ReachableNode, 'member' | 'connection' | 'signal'> & { readonly info?: string };
 
+export type Server = CommandTarget & { readonly info: string };
+
 type Args = Parameters<Connection['ask']>;
 
 function nameOf(args: Args): string {
@@ -152,11 +154,7 @@ export async function isReplica(node: CommandTarget): Promise<boolean> {
   return (await infoOf(node, 'replication')).get('role') === 'slave';
 }
 
-export async function setSlots(
-  node: CommandTarget & Pick<ReachableNode, 'info'>,
-  slots: readonly number[],
-  ...state: string[]
-): Promise<void> {
+export async function setSlots(node: Server, slots: readonly number[], ...state: string[]): Promise<void> {
   const commands = slots.map((slot) => ['CLUSTER', 'SETSLOT', slot, ...state]);
   // Under Valkey's profile, each SETSLOT outside a transaction waits for the replicas. This relies on sextet.
   const isBatched = slots.length > 1 && ['sextet_version', 'valkey_version'].every((name) => fieldOf(node.info, name));
