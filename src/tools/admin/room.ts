@@ -2,25 +2,25 @@
  * Checks that keys fit into their target. A full target would refuse all writes, or, with an eviction policy, accept
  * every key and delete others.
  */
-import { count, type Fields, field, fieldOf } from '../../client/info.js';
+import { count, type Fields, field, fieldOf, parsePairs } from '../../client/info.js';
 import { slotOf } from '../copy/key-reader.js';
 import { counted } from '../user-error.js';
 import { Refusal } from './errors.js';
 import { chunksOf } from './groups.js';
 import { askForKeys, infoOf, sendBatch } from './operations.js';
 import type { Transfer } from './rebalance-plan.js';
-import { countInDatabase, inEachDatabase, scan } from './slot-counts.js';
+import { countInDatabase, countKeys, inEachDatabase, scan } from './slot-counts.js';
 import type { ReachableNode } from './survey.js';
 
 /** The share of `maxmemory` that stays free for buffers, for growing tables and for the clients' own writes. */
 const RESERVE = { share: 0.05, maxBytes: 64 << 20 };
 /** The keys of a larger slot are found with SCAN, because one reply with all of them would fill the source. */
 const LISTED_KEYS = 5000;
-/** MEMORY USAGE omits a key's entries in the tables of keys and of expiry times. */
-const TABLE_BYTES_PER_KEY = 32;
-/** The `maxmemory` that an error suggests has this many times the room needed, because tables grow in steps. */
+/** What MEMORY USAGE omits: the padding of a key's entry, its entry in the table of expiry times, and all buckets. */
+const OMITTED_BYTES = { key: 16, expiry: 32, bucket: 8 };
+/** The `maxmemory` that an error suggests has this many times the room needed, because that is an estimate. */
 const MARGIN = 1.25;
-const MIB = 1 << 20;
+export const MIB = 1 << 20;
 
 export class NoRoom extends Refusal {}
 
@@ -34,7 +34,7 @@ export function hasMemoryLimit({ info }: ReachableNode): boolean {
  */
 export async function sizesOf(node: ReachableNode, keys: readonly Buffer[], isImporting = false): Promise<number[]> {
   const sizes = await askForKeys(node, keys, (key) => ['MEMORY', 'USAGE', key, 'SAMPLES', 0], isImporting);
-  return sizes.map((size) => (typeof size === 'object' && size ? averageOf(node) : Number(size)) + TABLE_BYTES_PER_KEY);
+  return sizes.map((size) => (typeof size === 'object' && size ? averageOf(node) : Number(size)) + OMITTED_BYTES.key);
 }
 
 function averageOf({ usage }: ReachableNode): number {
@@ -69,9 +69,7 @@ export async function requireRoom(to: ReachableNode, load: Load, allowsEviction:
   const [free, evicts] = [freeBytesOf(info), field(info, 'maxmemory_policy') !== 'noeviction'];
   if (!Number.isFinite(free) || (evicts && allowsEviction)) return;
   const evicted = count(info, 'evicted_keys') - Number(fieldOf(to.info, 'evicted_keys'));
-  let needed = typeof load === 'number' ? load : 0;
-  for (const transfer of typeof load === 'number' ? [] : load.filter((one) => one.to === to))
-    needed += await bytesOf(transfer, evicted > 0 ? 0 : free - needed);
+  const needed = typeof load === 'number' ? load : await bytesFor(to, load, evicted > 0 ? 0 : free);
   if (needed <= free && evicted <= 0) return;
   const { name } = to.member;
   const enough = usedOf(info) + MARGIN * needed + Math.min(backlogGrowthOf(info), MARGIN * needed);
@@ -88,7 +86,31 @@ function megabytes(bytes: number): string {
   return `${(bytes / MIB).toFixed(2)} MB`;
 }
 
-/** Returns the memory that the keys in the slots need. Any number up to `enough` will do if that is an upper bound. */
+/** Returns the memory that a target needs for its transfers. Any upper bound will do that is at most `enough`. */
+async function bytesFor(to: ReachableNode, all: readonly Transfer<ReachableNode>[], enough: number): Promise<number> {
+  let [bytes, keys, expiries] = [0, 0, 0];
+  for (const transfer of all.filter((one) => one.to === to)) {
+    const moving = [...(await countKeys(transfer.from, transfer.slots)).values()].reduce((sum, one) => sum + one, 0);
+    bytes += await bytesOf(transfer, enough - bytes);
+    keys += moving;
+    expiries += Math.min(moving, await totalOf(transfer.from, 'expires'));
+  }
+  const tables = tableGrowthOf(await totalOf(to, 'keys'), keys) + tableGrowthOf(await totalOf(to, 'expires'), expiries);
+  return bytes + expiries * OMITTED_BYTES.expiry + tables;
+}
+
+async function totalOf(node: ReachableNode, name: 'keys' | 'expires'): Promise<number> {
+  return [...(await infoOf(node, 'keyspace')).values()].reduce((sum, one) => sum + count(parsePairs(one), name), 0);
+}
+
+/** A full hash table doubles, and also keeps its former buckets until it has been rehashed. */
+function tableGrowthOf(present: number, added: number): number {
+  const bucketsFor = (entries: number): number => 2 ** Math.ceil(Math.log2(entries));
+  const [before, after] = [bucketsFor(present), bucketsFor(present + added)];
+  return after > before ? (after + after / 2 - before) * OMITTED_BYTES.bucket : 0;
+}
+
+/** Returns the memory of the keys in the slots, without the tables. */
 async function bytesOf({ from, slots }: Transfer<ReachableNode>, enough: number): Promise<number> {
   const used = count(await infoOf(from, 'memory'), 'used_memory');
   // All of the source fits many times, so this bound leaves room for the other sources too.

@@ -386,6 +386,15 @@ const CASES = {
     await scene.expectAllKeys();
   },
 
+  async 'the advised memory holds small keys with TTLs, whose tables have just doubled'(scene) {
+    const [[target], [source]] = await scene.form([1, 1]);
+    const script = "for i = 1, 140000 do redis.call('SET', KEYS[1] .. i, i, 'EX', 9999) end";
+    await source.call('EVAL', script, 1, `{${LATE_TAG}}`);
+    await leaveRoom(target, 1e6, 'allkeys-lru');
+    await raiseAndRepeat(scene, await scene.launch(shrinking(source)).ended, target, shrinking(source));
+    expectSame(await target.call('DBSIZE'), 140_000, 'the keys on the target');
+  },
+
   async 'large values and a limit on the output buffer'(scene) {
     const [[target], [source]] = await scene.form([2, 1], { config: KEY_BY_KEY[scene.kind] });
     scene.keys = Array.from({ length: 100 }, (_, i) => `{${LATE_TAG}}${i}`);
