@@ -18,29 +18,29 @@ import { AGAIN, exclusively, type Operator, type Round, repeat } from './operato
 import { type Removal, removalRound } from './removal.js';
 import { moveRound, rebalanceRound, type Weight } from './slot-rounds.js';
 import type { SurveyedNode } from './survey.js';
-import { Disconnected, KeysInFile } from './unconfirmed.js';
+import { BatchTooLarge, KeysInFile } from './unconfirmed.js';
 
 export type { Operator };
 export { findLeaving } from './removal.js';
 
-/** Halving ends here, because the other replies of a node can be as large. */
-const MIN_BATCH_BYTES = 16 << 10;
+/** A batch then has 16 KB at most, and the other replies of a node can be as large. */
+const MAX_HALVINGS = 6;
 
 /** Carries two things from round to round: a smaller batch after a disconnection, and the files with saved keys. */
 async function perform<T>(operator: Operator, name: string, roundOf: (operator: Operator) => Round<T>): Promise<T> {
   const files: string[] = [];
-  let batchBytes = Number.POSITIVE_INFINITY;
+  let disconnections = 0;
   const onFailure = (error: unknown): typeof AGAIN => {
     if (error instanceof KeysInFile) {
       files.push(error.summary);
       operator.progress.note(error.summary);
     }
-    if (error instanceof Disconnected && (batchBytes = error.batchBytes / 2) >= MIN_BATCH_BYTES) return AGAIN;
+    if (error instanceof BatchTooLarge && ++disconnections <= MAX_HALVINGS) return AGAIN;
     throw error;
   };
   const result = await exclusively(operator, name, (holder) => {
     const round = roundOf(holder);
-    return repeat(holder, (survey) => round({ ...survey, batchBytes }).catch(onFailure));
+    return repeat(holder, (survey) => round({ ...survey, disconnections }).catch(onFailure));
   }).catch((error) => {
     for (const file of files)
       if (error instanceof UserError && !error.message.includes(file)) amend(error, 'problem', file);

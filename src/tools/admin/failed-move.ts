@@ -10,16 +10,14 @@ import type { NodeLine } from '../../client/cluster-nodes.js';
 import { slotsIn } from '../plan.js';
 import { UserError } from '../user-error.js';
 import { type Handoff, handOff, prepareClaim } from './handoff.js';
-import { foreignMarks, markImporting } from './marks.js';
+import { foreignMarks } from './marks.js';
 import { ownLineOf, sendBatch, setSlots, viewOf } from './operations.js';
-import type { Transfer } from './rebalance-plan.js';
 import { countKeys } from './slot-counts.js';
-import { keyMoveOf, moveKeys } from './slot-keys.js';
-import { type ReachableNode, SILENCE_MS, type Survey } from './survey.js';
+import { type ReachableNode, SILENCE_MS } from './survey.js';
 
 export interface Cleanup {
-  /** The slots that now belong to the target. */
-  readonly moved: readonly number[];
+  /** How many slots now belong to the target. */
+  readonly moved: number;
   readonly open: readonly number[];
   /** Why the cleanup has ended early. If null, each open slot has keys on both nodes. */
   readonly failure: string | null;
@@ -30,7 +28,7 @@ const PROBE_TIMEOUT_MS = 10_000;
 
 export async function closeUnsplitSlots(move: Handoff): Promise<Cleanup> {
   const { from, to } = move;
-  const moved: number[] = [];
+  let moved = 0;
   const open = new Set(move.slots);
   const resultOf = (failure: string | null): Cleanup => ({ moved, open: [...open], failure });
   try {
@@ -50,24 +48,12 @@ export async function closeUnsplitSlots(move: Handoff): Promise<Cleanup> {
     for (const slot of await cancel(from, to, later)) open.delete(slot);
     const drained = { ...move, slots: slots.filter((slot) => open.has(slot) && isDrained(slot)) };
     if (drained.slots.length > 0 && (await handOff(drained, await prepareClaim(drained, await viewOf(to)))))
-      moved.push(...drained.slots);
-    for (const slot of moved) open.delete(slot);
+      for (const slot of drained.slots) if (open.delete(slot)) moved++;
     return resultOf(slots.length < move.slots.length ? 'another program is moving them' : null);
   } catch (error) {
     if (!(error instanceof UserError)) throw error;
     return resultOf(error.message);
   }
-}
-
-/** Moves keys to the owner of their slots, on which the slots are closed, and then closes them on the other node. */
-export async function returnKeys(survey: Survey, transfer: Transfer<ReachableNode>): Promise<void> {
-  const { from, to, slots } = transfer;
-  const move = await keyMoveOf(survey, transfer);
-  await markImporting(from, slots, to);
-  await moveKeys({ ...move, isTargetServing: true });
-  const left = await countKeys(from, slots);
-  const empty = slots.filter((slot) => !left.has(slot));
-  await setSlots(from, empty, 'STABLE');
 }
 
 async function probe(node: ReachableNode): Promise<NodeLine> {

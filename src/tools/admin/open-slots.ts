@@ -9,12 +9,11 @@ import { fieldOf } from '../../client/info.js';
 import { countSlots, formatRanges, rangesOf, SLOT_COUNT } from '../plan.js';
 import { planOpenSlots, type OpenSlot as Planned, type PrimaryState } from './open-slots-plan.js';
 import { NodeDown, Refusal } from './errors.js';
-import { returnKeys } from './failed-move.js';
-import { openSlots } from './marks.js';
+import { markImporting, openSlots } from './marks.js';
 import { primariesOf, setSlots, waitForAgreement } from './operations.js';
 import type { Transfer } from './rebalance-plan.js';
 import { countKeys } from './slot-counts.js';
-import { DEFAULT_MIGRATE } from './slot-keys.js';
+import { DEFAULT_MIGRATE, keyMoveOf, moveKeys } from './slot-keys.js';
 import { type ReshardControl, runTransfers } from './reshard.js';
 import { isReachable, type ReachableNode, type Survey } from './survey.js';
 
@@ -114,4 +113,15 @@ export async function completeOpenSlots(
     migrations.flatMap((one) => (one.from === from ? one.slots : [])).length === countSlots(from.line.slots);
   const safe = migrations.filter((transfer) => !wouldDropKeys(transfer));
   await runTransfers(survey, safe, { ...control, migrate: DEFAULT_MIGRATE, isResumed: true });
+}
+
+/** Moves keys to the owner of their slots, on which the slots are closed, and then closes them on the other node. */
+async function returnKeys(survey: Survey, transfer: Transfer<ReachableNode>): Promise<void> {
+  const { from, to, slots } = transfer;
+  const move = await keyMoveOf(survey, transfer);
+  await markImporting(from, slots, to);
+  await moveKeys({ ...move, isTargetServing: true });
+  const left = await countKeys(from, slots);
+  const empty = slots.filter((slot) => !left.has(slot));
+  await setSlots(from, empty, 'STABLE');
 }

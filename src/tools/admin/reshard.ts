@@ -14,8 +14,8 @@ import type { Transfer } from './rebalance-plan.js';
 import { hasMemoryLimit, type Load, NoRoom } from './room.js';
 import { countKeys, type KeyCounts } from './slot-counts.js';
 import { DEFAULT_MIGRATE, type KeyMove, keyMoveOf, type MigrateOptions, moveKeys, TargetFull } from './slot-keys.js';
-import { isReachable, type ReachableNode, type Survey } from './survey.js';
-import { UnconfirmedKeys } from './unconfirmed.js';
+import { isReachable, type ReachableNode, reconnect, type Survey } from './survey.js';
+import { Disconnected, UnconfirmedKeys } from './unconfirmed.js';
 
 export interface Primary extends ReachableNode {
   readonly slots: readonly number[];
@@ -45,6 +45,7 @@ export interface ReshardControl {
 
 /** An atomic migration shows no progress, so it also moves a limited group. */
 const ATOMIC_SLOTS_AT_ONCE = 512;
+const NOTHING_OPEN: Cleanup = { moved: 0, open: [], failure: null };
 const RUN_AGAIN = 'Run the command again to continue';
 
 /** Returns the primaries with their slots. Throws if slots cannot be moved safely in this cluster. */
@@ -183,11 +184,14 @@ class Reshard {
    */
   private async cleanUp(transfer: Transfer<ReachableNode>, cause: UserError): Promise<UserError> {
     const { open, control } = this;
-    const cleanup = open ? await closeUnsplitSlots(open) : { moved: [], open: [], failure: null };
+    // The connection to the target, without which nothing is closed, still has the lease.
+    const source = cause instanceof Disconnected ? await reconnect(this.survey, transfer.from) : null;
+    const cleanup = open ? await closeUnsplitSlots({ ...open, from: source ?? open.from }) : NOTHING_OPEN;
+    source?.connection.close();
     const isFull = cause instanceof NoRoom || cause instanceof TargetFull;
     const error = (isFull && (await this.lackOfRoom(transfer.to, this.transfers))) || cause;
     if (open === null && (this.moved === 0 || control.signal?.aborted)) return error;
-    const progress = `${this.moved + cleanup.moved.length} of ${this.total} slots have moved.`;
+    const progress = `${this.moved + cleanup.moved} of ${this.total} slots have moved.`;
     amend(error, 'problem', `${progress} ${describeCleanup(transfer, cleanup, control)}`);
     return amend(error, 'advice', error instanceof NoRoom ? RUN_AGAIN : '');
   }

@@ -1,12 +1,10 @@
 /** Counts the keys of slots, in every database: a Valkey cluster can have several. */
 import { fieldOf, hasKeyspaceSection, keyCountsOf, parseInfo } from '../../client/info.js';
 import { slotOf } from '../copy/key-reader.js';
-import { ask, type CommandTarget, send, sendBatch } from './operations.js';
+import { ask, type CommandTarget, type Server, send, sendBatch } from './operations.js';
 
 export const MAX_COUNTED_SLOTS = 128;
 const SCAN_COUNT = 1000;
-
-type Server = CommandTarget & { readonly info: string };
 
 /** The number of keys by slot. A slot without keys has no entry. */
 export type KeyCounts = ReadonlyMap<number, number>;
@@ -32,7 +30,8 @@ export async function inEachDatabase(
 export async function inDatabase<T>(node: CommandTarget, database: number, work: () => Promise<T>): Promise<T> {
   if (database === 0) return work();
   await send(node, 'SELECT', database);
-  return work().finally(() => send(node, 'SELECT', 0));
+  // On a lost connection, the failure of SELECT would hide that of the work.
+  return work().finally(() => node.connection.isLost || send(node, 'SELECT', 0));
 }
 
 export async function countKeys(node: Server, slots: readonly number[]): Promise<KeyCounts> {

@@ -67,7 +67,7 @@ export async function keyMoveOf(
     ...transfer,
     target: await addressOf(to, from, survey.credentials),
     auth: to.connection.needsNoLogin ? [] : login,
-    batchBytes: Math.min(bytes, survey.batchBytes ?? bytes),
+    batchBytes: bytes >> (survey.disconnections ?? 0),
     replicas: replicasOf(survey, from),
     unconfirmed: await UnconfirmedKeys.of(survey, transfer),
   };
@@ -171,8 +171,7 @@ async function moveBatch(move: KeyMove, database: number, keys: readonly Buffer[
 
 function migrate(move: KeyMove, database: number, keys: readonly Buffer[], replace: boolean): Promise<Reply> {
   const run = (): Promise<Reply> => ask(move.from, ...migrateCommand(move, keys, { database, replace }));
-  const { batchBytes, isTargetServing: isImporting = false } = move;
-  return move.unconfirmed?.keep({ database, keys, isImporting, batchBytes }, run) ?? run();
+  return move.unconfirmed?.keep(database, keys, move.isTargetServing ?? false, run) ?? run();
 }
 
 function refusalOf({ from, to }: KeyMove, reply: ReplyError): ChangeError {

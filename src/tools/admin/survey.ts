@@ -2,7 +2,6 @@
  * Connects to all nodes of a deployment and reads their state. A deployment is a cluster, or a standalone primary with
  * its replicas. It is found through a data directory of `sextet up` or through the address of any of its nodes.
  */
-import type { Timer } from '../../base/host.js';
 import { type Address, formatAddress, resolveClusterPeer } from '../../client/address.js';
 import type { NodeLine } from '../../client/cluster-nodes.js';
 import { fieldOf, hasKeyspaceSection, keyCountsOf, parseInfo, replicasOf } from '../../client/info.js';
@@ -90,8 +89,8 @@ export interface Survey {
   /** True if the only problems are replicas without a link, as is normal for a moment after a failover or restart. */
   readonly lacksOnlyLinks?: boolean;
   readonly credentials: Credentials;
-  /** Limits each MIGRATE, after a source has disconnected this program in an earlier round. */
-  readonly batchBytes?: number;
+  /** How often a source has disconnected this program in earlier rounds. Each time halves the bytes of a MIGRATE. */
+  readonly disconnections?: number;
 }
 
 export function isReachable(node: SurveyedNode): node is ReachableNode {
@@ -141,20 +140,28 @@ export async function withSurvey<T>(target: Target, work: (survey: Survey) => Pr
 }
 
 /** Keeps the servers from closing the connections that are idle during long work. */
-export async function withKeepAlive<T>(
+export function withKeepAlive<T>(
   servers: readonly Pick<Contact, 'connection'>[],
   work: () => Promise<T> | T,
 ): Promise<T> {
   const connections = servers.flatMap(({ connection }) => connection ?? []);
-  let timer: Timer | undefined;
-  const schedule = (): void => {
-    timer = connections[0]?.host.after(KEEPALIVE_MS, () => {
-      // The next request on a lost connection reports the failure.
-      for (const one of connections) if (one.unanswered.commands === 0) one.ask('PING').catch(() => null);
-      schedule();
-    });
-  };
-  schedule();
+  return withInterval(connections[0], KEEPALIVE_MS, work, () => {
+    // The next request on a lost connection reports the failure.
+    for (const one of connections) if (one.unanswered.commands === 0) one.ask('PING').catch(() => null);
+  });
+}
+
+/** Calls `tick` at an interval, on the clock of a connection, for as long as `work` runs. */
+export async function withInterval<T>(
+  connection: Connection | undefined,
+  ms: number,
+  work: () => Promise<T> | T,
+  tick: () => void,
+): Promise<T> {
+  let timer = connection?.host.after(ms, function repeat() {
+    tick();
+    timer = connection.host.after(ms, repeat);
+  });
   try {
     return await work();
   } finally {
@@ -194,6 +201,12 @@ export async function openServer(endpoint: Endpoint): Promise<OpenServer | strin
   const reached = await reachServer(endpoint);
   if (reached === null) return `${name} is not responding`;
   return 'kind' in reached ? `${name} ${describeAccess(reached).join(': ')}` : reached;
+}
+
+/** Returns the node with a new connection, or null if it no longer answers at its address. */
+export async function reconnect({ credentials }: Survey, node: ReachableNode): Promise<ReachableNode | null> {
+  const { connection, info } = await contactNode(node.connection.address, endpointOf(node, credentials), node.id);
+  return connection && { ...node, connection, info };
 }
 
 /** Like `openServer`, but returns the failure itself, or null if the server is not responding. */

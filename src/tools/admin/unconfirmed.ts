@@ -10,6 +10,7 @@
  * only if the successor's part of the replication stream ends before the key's RESTORE can. If the offsets cannot
  * tell, and the successor has no equal copy, the key goes to a file, and the user decides.
  */
+import { quote } from '../../base/quoting.js';
 import { formatAddress } from '../../client/address.js';
 import { count, type Fields, field, fieldOf, parseInfo, replicasOf as connectedReplicasOf } from '../../client/info.js';
 import { type Reply, ReplyError } from '../../resp/reply-reader.js';
@@ -23,11 +24,12 @@ import { slotsIn } from '../plan.js';
 import { shellQuote } from '../shell-quote.js';
 import { counted, UserError } from '../user-error.js';
 import { haveSameContent } from './conflicts.js';
-import { ChangeError, NodeDown } from './errors.js';
+import { ChangeError, NodeDown, Refusal } from './errors.js';
 import { markImporting } from './marks.js';
 import {
   askBatch,
   askForKeys,
+  configOf,
   EMPTY_WRITE,
   electionTimeOf,
   infoOf,
@@ -37,13 +39,15 @@ import {
   replicasOf,
 } from './operations.js';
 import type { Transfer } from './rebalance-plan.js';
+import { MIB, sizesOf } from './room.js';
 import { inDatabase } from './slot-counts.js';
-import { endpointOf, nodeIdOf, openServer, type ReachableNode, SILENCE_MS, type Survey } from './survey.js';
+import { type ReachableNode, reconnect, SILENCE_MS, type Survey } from './survey.js';
 
 /** The limits of one batch. Each confirmation takes a round trip to the target and one to its replicas. */
 const MAX_KEYS = 5000;
 const MAX_BYTES = 8 << 20;
 const WAIT_MS = 250;
+const LARGE_KEY_BYTES = 16 << 10;
 
 interface SavedKey {
   readonly database: number;
@@ -56,26 +60,11 @@ interface SavedKey {
   maxEnd: number;
 }
 
-interface Keys {
-  readonly database: number;
-  readonly keys: readonly Buffer[];
-  readonly isImporting: boolean;
-  readonly batchBytes: number;
-}
-
 /** The source has closed the connection while it was sending payloads, and is still running. */
-export class Disconnected extends ChangeError {
-  constructor(
-    name: string,
-    readonly batchBytes: number,
-  ) {
-    super(
-      'failed',
-      `${name} has closed the connection while it was sending up to ${Math.ceil(batchBytes / 1024)} KB of values, or one larger value. ` +
-        'Raise its client-output-buffer-limit for normal clients',
-    );
-  }
-}
+export class Disconnected extends Refusal {}
+
+/** No single key is known to be the cause, so a smaller batch may succeed. */
+export class BatchTooLarge extends Disconnected {}
 
 /** Keys are in a file, which the message names. The operation can go on, but must not end as a success. */
 export class KeysInFile extends ChangeError {
@@ -108,13 +97,18 @@ export class UnconfirmedKeys {
   }
 
   /** Runs a MIGRATE of some keys, and keeps their payloads. If the batch is full, it is confirmed first. */
-  async keep({ database, keys, isImporting, batchBytes }: Keys, migrate: () => Promise<Reply>): Promise<Reply> {
+  async keep(
+    database: number,
+    keys: readonly Buffer[],
+    isImporting: boolean,
+    migrate: () => Promise<Reply>,
+  ): Promise<Reply> {
     if (this.saved.length >= MAX_KEYS || this.bytes >= MAX_BYTES) await this.settle();
     const read = (name: string): Promise<Reply[]> => askForKeys(this.from, keys, (key) => [name, key], isImporting);
     let offset = await this.readOffset();
     // The source runs these without a pause, so no client writes in between.
     const [ttls, payloads, reply] = await Promise.all([read('PTTL'), read('DUMP'), migrate()]).catch(async (error) => {
-      throw await this.explain(error, batchBytes);
+      throw await this.explain(error, keys, isImporting);
     });
     // A failed MIGRATE has deleted the keys that the target has acknowledged. Later, a client may delete any other.
     const after = reply instanceof ReplyError ? await read('PTTL') : null;
@@ -132,20 +126,20 @@ export class UnconfirmedKeys {
     return reply;
   }
 
-  private async explain(error: Error, batchBytes: number): Promise<Error> {
-    const { from } = this;
-    const again = error.cause || error.message.endsWith(CLOSED) ? await this.reconnect(from).catch(() => null) : null;
-    again?.connection.close();
-    const isSameProcess = again && fieldOf(again.info, 'run_id') === fieldOf(from.info, 'run_id');
-    return isSameProcess ? new Disconnected(from.member.name, batchBytes) : error;
-  }
-
-  private async reconnect(node: ReachableNode): Promise<ReachableNode | null> {
-    const server = await openServer(endpointOf(node, this.survey.credentials));
-    if (typeof server === 'string') return null;
-    if ((await nodeIdOf(server.connection).catch(() => null)) === node.id) return { ...node, ...server };
-    server.connection.close();
-    return null;
+  private async explain(error: Error, keys: readonly Buffer[], isImporting: boolean): Promise<Error> {
+    const from = error.cause || error.message.endsWith(CLOSED) ? await reconnect(this.survey, this.from) : null;
+    try {
+      if (from === null || fieldOf(from.info, 'run_id') !== fieldOf(this.from.info, 'run_id')) return error;
+      const closed = `${from.member.name} has closed the connection while it was sending`;
+      const cure = 'Raise its client-output-buffer-limit for normal clients';
+      // Without a limit, or for a small key, the cause is another one, such as CLIENT KILL.
+      const isLimited = !(await configOf(from, 'client-output-buffer-limit'))?.includes('normal 0 0 0');
+      const [bytes = 0] = isLimited && keys.length === 1 ? await sizesOf(from, keys, isImporting) : [];
+      if (bytes < LARGE_KEY_BYTES) return new BatchTooLarge(`${closed} values. ${cure}`);
+      return new Disconnected(`${closed} the key ${quote(keys[0]!)}. ${cure} to more than ${Math.ceil(bytes / MIB)}mb`);
+    } finally {
+      from?.connection.close();
+    }
   }
 
   /** Returns the target's offset, which follows all saved keys and precedes the next ones. */
@@ -209,7 +203,7 @@ export class UnconfirmedKeys {
     const shard = [...replicasOf(survey, to), to];
     const opened: ReachableNode[] = [];
     const examine = async (known: ReachableNode, i: number): Promise<boolean> => {
-      const node = known.connection.isLost ? await this.reconnect(known) : known;
+      const node = known.connection.isLost ? await reconnect(survey, known) : known;
       if (node === null) return false;
       if (node !== known) opened.push((shard[i] = node));
       const info = await infoOf(node, 'replication');

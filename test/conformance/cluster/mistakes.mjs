@@ -395,6 +395,24 @@ const CASES = {
     expectSame(await target.call('DBSIZE'), 140_000, 'the keys on the target');
   },
 
+  async 'a key above the limit on the output buffer stops the move at once'(scene) {
+    const databases = scene.kind === 'valkey' ? { 'cluster-databases': 2 } : {};
+    const config = { ...KEY_BY_KEY[scene.kind], ...databases };
+    const [[target], [source]] = await scene.form([2, 2], { config });
+    if (scene.kind === 'valkey') for (const node of [source, target]) await node.call('SELECT', 1);
+    await source.call('SET', `{${LATE_TAG}}large`, randomBytes(6e6).toString('hex'));
+    const limitTo = (size) => source.call('CONFIG', 'SET', 'client-output-buffer-limit', `normal ${size} 0 0`);
+    await limitTo('4mb');
+    const { code, output } = await scene.launch(shrinking(source)).ended;
+    expect(code === 1 && /the key "\{fv\}large".*No slot is open/s.test(output), output);
+    expect(!/interrupted|waiting for a replica/.test(output), output);
+    for (const node of [source, target])
+      expect(!(await node.call('CLUSTER', 'NODES')).includes('['), `a slot is open on ${node.name}`);
+    await limitTo(/to more than (\d+mb)/.exec(output)[1]);
+    await scene.succeed(shrinking(source));
+    expectSame(await target.call('DBSIZE'), 1, 'the keys on the target');
+  },
+
   async 'large values and a limit on the output buffer'(scene) {
     const [[target], [source]] = await scene.form([2, 1], { config: KEY_BY_KEY[scene.kind] });
     scene.keys = Array.from({ length: 100 }, (_, i) => `{${LATE_TAG}}${i}`);
