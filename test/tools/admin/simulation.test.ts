@@ -18,8 +18,8 @@ test.each([
 
 // test/mutation/admin.mjs shows that these seeds lose keys without the rule.
 test.each([
-  ['while its keys move', 'MIGRATE', 1],
-  ['just before the target claims the slots', 'CLUSTER COUNTKEYSINSLOT', 17],
+  ['while its keys move', 'MIGRATE', 3],
+  ['just before the target claims the slots', 'CLUSTER COUNTKEYSINSLOT', 46],
 ])('remove-node keeps all keys if the source fails over %s', { timeout: TIMEOUT_MS }, async (_, step, seed) => {
   const simulation = adminSimulation({ operation: 'remove a primary', fault: 'manual failover', step });
   const options = { seed, compat: 'redis-7.0', features: ['key-by-key', 'databases'], lua: compileLua } as const;
