@@ -113,7 +113,12 @@ function up(line: string, files = {}): string {
       const lines = readFileSync(join(record, name, 'redis.conf'), 'utf8').split('\n');
       return [`${name}:`, ...lines.filter((one) => /^\w/.test(one)).map((one) => `  ${one}`)].join('\n');
     });
-    return [readdirSync(record).join(' ').replace(/ running\.json\S*/g, ''), ...confs]
+    return [
+      readdirSync(record)
+        .join(' ')
+        .replace(/ running\.json\S*/g, ''),
+      ...confs,
+    ]
       .join('\n')
       .replace(/\b[\da-f]{40,}\b/g, 'ID')
       .replace(/(?<=port "?|127\.0\.0\.1 )\d{4,}/g, (found) => `<${nameOf(found)}>`);
