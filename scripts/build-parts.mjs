@@ -55,7 +55,8 @@ export const CLI_PARTS = {
            'tools/rdb/rdb-file.ts#RdbFile', 'cli/project/run-stages.ts#runStages',
            'cli/client/cluster/import.ts#runImport', 'cli/client/cluster/backup.ts#backup',
            'tools/admin/conflicts.ts#haveSameContent', 'node/config/command-names.ts#isCommandName',
-           'embed/directive-check.ts#refusedDirective', 'cli/deployment/seed.ts#loadWithMeter'],
+           'embed/directive-check.ts#refusedDirective', 'cli/deployment/seed.ts#loadWithMeter',
+           'tools/admin/users.ts#comparisonFor', 'node/config/directive-names.ts#directiveNames'],
   race:   ['cli/race/race.ts#runRace'],
   services: ['base/services/table.ts'],
 };

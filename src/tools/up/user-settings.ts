@@ -204,7 +204,8 @@ export function withAclPassword(settings: readonly Setting[]): readonly Setting[
 
 /** Leaves out the directives that only a release which is newer than the profile may have, and names them. */
 export function withoutNewer(settings: readonly Setting[], like: Like | null): Pick<UserConf, 'settings' | 'notes'> {
-  const isNewer = ([name]: Setting) => like !== null && isNewerDirective(like, name, directiveNames);
+  // Naming `directiveNames` would already load its part of the bundle.
+  const isNewer = ([name]: Setting) => like !== null && isNewerDirective(like, name, () => directiveNames());
   const names = [...new Set(settings.filter(isNewer).map(([name]) => name))];
   return {
     settings: settings.filter(([name]) => !names.includes(name)),
