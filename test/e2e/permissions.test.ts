@@ -68,7 +68,7 @@ test('the sextet command starts although it may not read PATH or the parent dire
 });
 
 test.for([
-  { args: ['status'], flag: '--allow-fs-read' },
+  { args: ['status', '--dir', '../outside'], flag: '--allow-fs-read' },
   { args: ['exec', 'true'], flag: '--allow-child-process' },
 ])('sextet $args.0 names the denied permission in one line', async ({ args, flag }) => {
   const { ended } = restricted([join(PROJECT, 'bin/sextet.js'), ...args]);
