@@ -1,5 +1,5 @@
 /**
- * Reserves ports for a launcher's nodes, from before they listen until the launcher exits.
+ * Reserves ports for a launcher's nodes, from before they listen until it detaches them or exits.
  *
  *    lock each port's name ─▶ check that the ports are free ─▶ start the nodes
  *

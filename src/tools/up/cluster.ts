@@ -140,7 +140,7 @@ async function tryStartCluster(
     recordRunning(dir, children, false);
     const forming = connectAndForm(dir, description, processes, [], fromAof, progress);
     const { topology, problems } = await Promise.race([forming, rejectedBy(signal)]);
-    return new FormedCluster(dir, description, children, topology, problems, previous === null, stop, takeBack);
+    return new FormedCluster(dir, description, children, claims, topology, problems, previous === null, stop, takeBack);
   } catch (error) {
     // A recreated node that has been running may have accepted writes.
     await takeBack(previous !== null && !(error instanceof StartupError));
@@ -183,6 +183,7 @@ class FormedCluster implements RunningCluster {
     readonly dir: ClusterDirectory,
     public description: ClusterDescription,
     private readonly children: ChildNodes,
+    private readonly claims: PortClaims,
     readonly topology: Topology,
     readonly problems: readonly string[],
     readonly isNew: boolean,
@@ -208,6 +209,7 @@ class FormedCluster implements RunningCluster {
   detach(): void {
     recordRunning(this.dir, this.children, true);
     this.children.detach();
+    this.claims.drop(); // this process may start the nodes again
   }
 }
 

@@ -152,3 +152,14 @@ test('a deployment leaves a service with a fixed shape before its nodes change',
   project.ok('up --detach');
   expect(project.status()).toMatchObject({ state: 'ok', nodes: [{ keys: 1 }] });
 });
+
+test('a stopped server keeps its port when it gets a replica', () => {
+  const project = new Project();
+  project.write(server(''));
+  project.ok('up --detach --port 0');
+  const [{ port }] = project.status().nodes;
+  project.ok('down');
+  project.write(server('replicas = 1'));
+  project.ok('up --detach');
+  expect(project.status().nodes).toMatchObject([{ port }, { role: 'replica' }]);
+});
