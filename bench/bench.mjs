@@ -20,6 +20,7 @@
  *    multi-key          MGET and MSET of keys of which 63% exist, on Node.js 20 and 24, beside Valkey
  * Beside Debian's Redis 7.0.15:
  *    throughput         the default tests                 scripts          EVALSHA
+ *    lua                each function of Lua's library in a loop
  *    single, fresh, visits, aof, tls                      see latency/pairs.mjs
  *    start              the time to the first PONG        connections      10,000 idle clients
  *    first-use          each command on a new server      suites           three test suites, also beside the mocks
@@ -46,8 +47,9 @@
  *    --workloads a,b    these applications    --peers valkey     for applications: valkey, redis8, real (7.0) or none
  *    --cases a,b        these hard cases      --shapes a,b --operations a,b      these cells of shapes
  *    --specs a,b        the workloads of official whose names contain one of these
+ *    --calls a,b        the rows of lua whose names contain one of these
  *    --baseline DIR     also runs this checkout in whole-cluster, connect, applications, official, everyday,
- *                       hard-cases, shapes and multi-key
+ *                       hard-cases, shapes, multi-key and lua
  *    --release DIR      everyday compares its start times with the build in this checkout
  *    --command "node x.js {port}"             benchmarks another server instead of sextet
  */
@@ -71,6 +73,7 @@ import { measureEveryday } from './everyday.mjs';
 import { measureAof, measureFresh, measureSingle, measureTls, measureVisits } from './latency/pairs.mjs';
 import { measureFieldExpiry } from './latency/field-expiry.mjs';
 import { measureStalls } from './latency/stalls.mjs';
+import { measureLua } from './lua/library.mjs';
 import { measureConnections, measureKeys } from './memory.mjs';
 import { measureConnect } from './connect.mjs';
 import { measureClient } from './client.mjs';
@@ -115,6 +118,7 @@ const { values: options } = parseCommandLine(import.meta.filename, {
     shapes: { type: 'string', default: Object.keys(SHAPES).join(',') },
     operations: { type: 'string', default: Object.keys(OPERATIONS).join(',') },
     specs: { type: 'string' },
+    calls: { type: 'string' },
     baseline: { type: 'string' },
     release: { type: 'string' },
   },
@@ -228,6 +232,15 @@ function scripts(verdicts) {
   return throughput({ ...SCRIPT_PLAN, tests, depths: [1, 16], scale: size.scale / 4, bars: 'scripts ' }, verdicts);
 }
 
+function lua(verdicts) {
+  const servers = {
+    redis: () => start('real'),
+    ...(options.baseline !== undefined && { baseline: () => startServer({ command: baselineCommand() }) }),
+    ours: () => start('ours'),
+  };
+  return measureLua({ servers, only: options.calls?.split(','), rounds, scale: size.scale }, verdicts);
+}
+
 const measure = {
   'whole-cluster': (verdicts) => measureWholeCluster({ servers: besideValkey(), rounds, scale: size.scale }, verdicts),
   connect: (verdicts) => measureConnect({ servers: besideValkey(), rounds, scale: size.scale }, verdicts),
@@ -236,6 +249,7 @@ const measure = {
   throughput: (verdicts) =>
     throughput({ tests: namesIn('only', TESTS), depths: options.p.split(',').map(Number) }, verdicts),
   scripts,
+  lua,
   modules: (verdicts) =>
     measureModules({ rounds, scale: size.scale, keys: Number(options.keys ?? size.keys) }, verdicts),
   search: (verdicts) => measureSearch({ rounds, scale: size.scale }, verdicts),

@@ -29,6 +29,8 @@ const THRESHOLDS = [
   ['scripts P=1 geo-mean',     0.95,    null,  'throughput, ours / redis'],
   ['scripts P=16 each test',   0.8,     null,  'throughput, ours / redis'],
   ['scripts P=16 geo-mean',    1.0,     null,  'throughput, ours / redis'],
+  ['lua function',             null,    2.5,   'CPU time of a common call, ours / redis'],
+  ['lua geo-mean',             null,    1.5,   'CPU time, ours / redis'],
   ['modules P=16 each test',   1.0,     null,  'throughput, ours / redis with the real modules'],
   ['search',                   1.0,     null,  'requests per CPU second, ours / redis 8'],
   ['search stall',             null,    50,    'ms of the slowest reply while a query meets background work'],
