@@ -32,111 +32,123 @@ const CR = 0x0d;
 /** Thrown when a reply is incomplete. Incomplete replies are common, so the error object is allocated only once. */
 const INCOMPLETE = new Error('incomplete reply');
 
+/** A reply that still has its RESP type, on which the format depends. */
+export interface CliReply {
+  /** The first byte on the wire. It is `_` for every kind of null. */
+  readonly type: string;
+  readonly bytes: Buffer;
+  /** The elements of an aggregate. Those of a map alternate between key and value, as in RESP2. */
+  readonly items: readonly CliReply[];
+}
+
+const NO_BYTES = Buffer.alloc(0);
+const NIL: CliReply = { type: '_', bytes: NO_BYTES, items: [] };
+
 export class CliReader {
   /** One flag per pending request, which is true if the reply must be printed raw. */
   private readonly pendingIsRaw: boolean[] = [];
-  private rest: Buffer = Buffer.alloc(0);
-  private at = 0;
+  private readonly parser = new CliParser();
 
-  expectReply([command = '', word = '']: readonly string[]): void {
-    const name = command.toLowerCase();
-    this.pendingIsRaw.push(RAW_COMMANDS.has(name) || RAW_COMMANDS.has(`${name} ${word.toLowerCase()}`));
+  expectReply(args: readonly string[]): void {
+    this.pendingIsRaw.push(isPrintedRaw(args));
   }
 
   read(bytes: Buffer): string[] {
+    return this.parser.read(bytes).map((reply) => formatReply(reply, this.pendingIsRaw.shift() ?? false));
+  }
+}
+
+export class CliParser {
+  private rest: Buffer = NO_BYTES;
+  private at = 0;
+
+  /** The bytes of a reply that is still incomplete. */
+  get pendingBytes(): number {
+    return this.rest.length;
+  }
+
+  read(bytes: Buffer): CliReply[] {
     this.rest = Buffer.concat([this.rest, bytes]);
-    const replies: string[] = [];
-    while (this.rest.length > 0) {
-      this.at = 0;
-      const reply = this.attempt();
-      if (reply === null) break;
-      replies.push(reply);
-      this.rest = this.rest.subarray(this.at);
+    const replies: CliReply[] = [];
+    try {
+      while (this.rest.length > 0) {
+        this.at = 0;
+        replies.push(this.reply());
+        this.rest = this.rest.subarray(this.at);
+      }
+    } catch (error) {
+      if (error !== INCOMPLETE) throw error;
     }
     return replies;
   }
 
-  private attempt(): string | null {
-    try {
-      const reply = this.format('', this.pendingIsRaw[0] ?? false);
-      this.pendingIsRaw.shift();
-      return reply;
-    } catch (error) {
-      if (error === INCOMPLETE) return null;
-      throw error;
-    }
+  private reply(): CliReply {
+    const head = this.take(this.rest.indexOf(CR, this.at));
+    const [type, bytes] = [head.toString('latin1', 0, 1), head.subarray(1)];
+    if (!['$', '=', '*', '>', '~', '%', '|'].includes(type)) return { type, bytes, items: [] };
+    const count = Number(bytes.toString());
+    if (!(count >= 0)) return NIL;
+    if (type === '$' || type === '=') return { type, bytes: this.take(this.at + count), items: [] };
+    const items: CliReply[] = [];
+    while (items.length < (type === '%' || type === '|' ? 2 * count : count)) items.push(this.reply());
+    // An attribute is not a reply. It precedes one.
+    return type === '|' ? this.reply() : { type, bytes: NO_BYTES, items };
   }
 
-  private format(indent: string, isRaw: boolean): string {
-    const head = this.line();
-    const [type, text] = [head[0], head.slice(1)];
-    switch (type) {
-      case '-':
-        return `(error) ${text}`;
-      case ':':
-        return `(integer) ${text}`;
-      case ',':
-        return `(double) ${text}`;
-      case '#':
-        return text === 't' ? '(true)' : '(false)';
-      case '_':
-        return '(nil)';
-      case '$':
-        return this.bulk(Number(text), (bytes) => (isRaw ? bytes.toString() : quote(bytes)));
-      case '=':
-        return this.bulk(Number(text), (bytes) => bytes.subarray(4).toString());
-      case '*':
-        return this.list(Number(text), indent, ')', '(empty array)');
-      case '>':
-        return this.list(Number(text), indent, ')', '(empty push)');
-      case '~':
-        return this.list(Number(text), indent, '~', '(empty set)');
-      case '%':
-        return this.map(Number(text), indent);
-      default:
-        return text;
-    }
-  }
-
-  private line(): string {
-    const end = this.rest.indexOf(CR, this.at);
-    if (end < 0 || end + 1 >= this.rest.length) throw INCOMPLETE;
-    const line = this.rest.toString('utf8', this.at, end);
+  /** Returns the bytes up to `end`, and skips the CRLF after them. */
+  private take(end: number): Buffer {
+    if (end < 0 || end + 2 > this.rest.length) throw INCOMPLETE;
+    const bytes = this.rest.subarray(this.at, end);
     this.at = end + 2;
-    return line;
+    return bytes;
   }
+}
 
-  private bulk(length: number, format: (bytes: Buffer) => string): string {
-    if (length < 0) return '(nil)';
-    const end = this.at + length;
-    if (end + 2 > this.rest.length) throw INCOMPLETE;
-    const shown = format(this.rest.subarray(this.at, end));
-    this.at = end + 2;
-    return shown;
-  }
+export function isPrintedRaw([command = '', word = '']: readonly string[]): boolean {
+  const name = command.toLowerCase();
+  return RAW_COMMANDS.has(name) || RAW_COMMANDS.has(`${name} ${word.toLowerCase()}`);
+}
 
-  private list(count: number, indent: string, mark: string, ifEmpty: string): string {
-    if (count < 0) return '(nil)';
-    if (count === 0) return ifEmpty;
-    return this.numbered(count, indent, mark, (deeper) => this.format(deeper, false));
+export function formatReply({ type, bytes, items }: CliReply, isRaw: boolean, indent = ''): string {
+  const list = (mark: string, ifEmpty: string): string =>
+    numbered(items.length, indent, mark, (i, deeper) => formatReply(items[i]!, false, deeper)) || ifEmpty;
+  const pair = (i: number, deeper: string): string =>
+    `${formatReply(items[2 * i]!, false, deeper)} => ${formatReply(items[2 * i + 1]!, false, deeper)}`;
+  switch (type) {
+    case '-':
+      return `(error) ${bytes}`;
+    case ':':
+      return `(integer) ${bytes}`;
+    case ',':
+      return `(double) ${bytes}`;
+    case '#':
+      return bytes.toString() === 't' ? '(true)' : '(false)';
+    case '_':
+      return '(nil)';
+    case '$':
+      return isRaw ? bytes.toString() : quote(bytes);
+    case '=':
+      return bytes.subarray(4).toString();
+    case '*':
+      return list(')', '(empty array)');
+    case '>':
+      return list(')', '(empty push)');
+    case '~':
+      return list('~', '(empty set)');
+    case '%':
+      return numbered(items.length / 2, indent, '#', pair) || '(empty hash)';
+    default:
+      return bytes.toString();
   }
+}
 
-  private map(count: number, indent: string): string {
-    if (count === 0) return '(empty hash)';
-    return this.numbered(count, indent, '#', (deeper) => {
-      const key = this.format(deeper, false);
-      return `${key} => ${this.format(deeper, false)}`;
-    });
-  }
-
-  /**
-   * Formats the items as a numbered list. The first item is not indented, because it is printed on the same line as the
-   * index of the enclosing list.
-   */
-  private numbered(count: number, indent: string, mark: string, item: (indent: string) => string): string {
-    const width = String(count).length;
-    const deeper = indent + ' '.repeat(width + 2);
-    const items = Array.from({ length: count }, (_, i) => `${String(i + 1).padStart(width)}${mark} ${item(deeper)}`);
-    return items.join(`\n${indent}`);
-  }
+/**
+ * Formats the items as a numbered list. The first item is not indented, because it is printed on the same line as the
+ * index of the enclosing list.
+ */
+function numbered(count: number, indent: string, mark: string, item: (i: number, indent: string) => string): string {
+  const width = String(count).length;
+  const deeper = indent + ' '.repeat(width + 2);
+  const items = Array.from({ length: count }, (_, i) => `${String(i + 1).padStart(width)}${mark} ${item(i, deeper)}`);
+  return items.join(`\n${indent}`);
 }
