@@ -53,6 +53,8 @@ export function onKey(lab: Lab, event: KeyboardEvent): void {
   const row = keysOf(lab).find(([key]) => key === (event.key === '=' ? '+' : event.key));
   if (node === undefined && row === undefined) return;
   event.preventDefault();
+  // A held key may move through time, but must not kill and start a node in turns.
+  if (event.repeat && (event.key === ' ' || !TIME_KEYS.includes(row!))) return;
   if (node === undefined) row![3](lab);
   else lab.select({ kind: 'node', node });
 }

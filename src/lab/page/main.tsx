@@ -9,9 +9,11 @@ import { followAddress } from './address.js';
 import { Lab } from './lab.js';
 import { followLive, reloadForLiveAddress } from './live/follow.js';
 import { Page } from './page.js';
+import { ignoreRepeats } from './repeats.js';
 
 const transport = transportFor(location.hash);
 const lab = transport ? followLive(new LiveBackend(transport)) : new Lab(new WorkerBackend());
 render(<Page lab={lab} />, document.getElementById('page')!);
+ignoreRepeats();
 reloadForLiveAddress();
 if (!transport) followAddress(lab);

@@ -20,10 +20,15 @@ export function NewRun({ lab, onClose }: { lab: Lab; onClose: () => void }): JSX
   const { seed, primaries, replicasEach, loners, clients, conf } = lab.scenario;
   const current = { ...DEFAULT_SCENARIO, seed, primaries, replicasEach, loners, clients, conf };
   const [scenario, setPlot] = useState<Scenario>(lab.scenario.sentinels ? DEFAULT_SCENARIO : current);
-  const submit = (event: Event): void => {
+  const [refusal, setRefusal] = useState<string | null>(null);
+  const submit = async (event: Event): Promise<void> => {
     event.preventDefault();
-    onClose();
-    void lab.open({ ...scenario, conf: scenario.conf.map((line) => line.trim()).filter((line) => line !== '') });
+    await lab.open({ ...scenario, conf: scenario.conf.map((line) => line.trim()).filter((line) => line !== '') });
+    if (lab.window !== 'new-run') return;
+    if (lab.problem === null) return onClose();
+    setRefusal(lab.problem);
+    lab.problem = null;
+    lab.changed();
   };
   return (
     <Dialog title="New run" onClose={onClose}>
@@ -52,6 +57,11 @@ export function NewRun({ lab, onClose }: { lab: Lab; onClose: () => void }): JSX
             onInput={(event) => setPlot({ ...scenario, conf: event.currentTarget.value.split('\n') })}
           />
         </label>
+        {refusal !== null && (
+          <p class="bad" role="alert">
+            {refusal}
+          </p>
+        )}
         <button type="submit" class="main">
           Start
         </button>

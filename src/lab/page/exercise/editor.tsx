@@ -18,8 +18,7 @@ export function Editor({ session }: { session: ExerciseSession }): JSX.Element {
   });
   // Another tab has edited the code. This tab's version stays one Undo away.
   useLayoutEffect(() => editor?.replace(session.source, true), [editor, source]);
-  const runOrStop = ({ detail: clicks }: MouseEvent): void => {
-    if (clicks > 1) return;
+  const runOrStop = (): void => {
     if (isRunning) grader.stop();
     else session.run();
   };
@@ -48,7 +47,13 @@ export function Editor({ session }: { session: ExerciseSession }): JSX.Element {
         <button ref={runButton} type="button" class={isRunning ? '' : 'main'} onClick={runOrStop}>
           {isRunning ? 'Stop' : 'Run'}
         </button>
-        <button type="button" class="quiet" aria-disabled={!editor?.canUndo} onClick={() => editor?.undo()}>
+        <button
+          type="button"
+          class="quiet"
+          data-repeats
+          aria-disabled={!editor?.canUndo}
+          onClick={() => editor?.undo()}
+        >
           Undo
         </button>
         <button type="button" class="quiet" aria-disabled={source === exercise.starter} onClick={startOver}>

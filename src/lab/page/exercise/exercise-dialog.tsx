@@ -69,8 +69,8 @@ function Hints({ session }: { session: ExerciseSession }): JSX.Element {
   const { shownHints, exercise } = session;
   const hasMore = shownHints < exercise.hints.length;
   const box = useScrollIntoView(shownHints > 0 ? String(shownHints) : null);
-  const showHint = ({ detail: clicks }: MouseEvent): void => {
-    if (hasMore && clicks <= 1) session.showHint();
+  const showHint = (): void => {
+    if (hasMore) session.showHint();
   };
   return (
     <section ref={box} class="hints" aria-label="Hints">

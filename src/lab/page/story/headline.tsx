@@ -78,13 +78,6 @@ function Notice({ kind, title, text }: { kind: string; title: string; text: stri
   );
 }
 
-/** Ignores the second click of a double click, which would hit whatever button has replaced the first. */
-function singleClick(action: () => unknown): (event: MouseEvent) => void {
-  return ({ detail }) => {
-    if (detail < 2) void action();
-  };
-}
-
 function Progress({ lesson, scene }: { lesson: Lesson; scene: number }): JSX.Element {
   const { scenes, title } = lesson;
   return (
@@ -105,7 +98,7 @@ function StartButtons({ lab }: { lab: Lab }): JSX.Element | null {
   const kill = (): void => void lab.act({ kind: 'kill', node: victim!.name }).then(() => lab.autoplay());
   return (
     <>
-      <button type="button" class="main" onClick={singleClick(() => lab.startLesson(LESSONS[0]!))}>
+      <button type="button" class="main" onClick={() => lab.startLesson(LESSONS[0]!)}>
         Start the tour
       </button>
       <button type="button" disabled={victim === undefined} onClick={kill}>
@@ -118,11 +111,11 @@ function StartButtons({ lab }: { lab: Lab }): JSX.Element | null {
 function LessonButtons({ lab, lesson }: { lab: Lab; lesson: Lesson }): JSX.Element {
   return (
     <>
-      <button type="button" disabled={lab.progress.scene === 0} onClick={() => lab.previousScene()}>
+      <button type="button" data-repeats disabled={lab.progress.scene === 0} onClick={() => lab.previousScene()}>
         Back
       </button>
       {lab.isAsking ? <QuestionButtons lab={lab} lesson={lesson} /> : <SceneButton lab={lab} />}
-      <button type="button" class="quiet exit" aria-label="Exit lesson" onClick={singleClick(() => lab.exitLesson())}>
+      <button type="button" class="quiet exit" aria-label="Exit lesson" onClick={() => lab.exitLesson()}>
         Exit
       </button>
     </>
@@ -133,12 +126,12 @@ function SceneButton({ lab }: { lab: Lab }): JSX.Element {
   const { breakage, player } = lab;
   if (breakage)
     return (
-      <button type="button" class="main" onClick={singleClick(() => lab.restartScene(breakage))}>
+      <button type="button" class="main" onClick={() => lab.restartScene(breakage)}>
         Restart scene
       </button>
     );
   return (
-    <button type="button" class={player.isPlaying ? '' : 'main'} onClick={singleClick(() => lab.playOrPause())}>
+    <button type="button" class={player.isPlaying ? '' : 'main'} onClick={() => lab.playOrPause()}>
       {player.isPlaying ? 'Pause' : 'Continue'}
     </button>
   );
@@ -151,29 +144,24 @@ function QuestionButtons({ lab, lesson }: { lab: Lab; lesson: Lesson }): JSX.Ele
   return (
     <>
       {!isSolved && (
-        <button type="button" onClick={singleClick(() => (lab.hasHint ? lab.showSolution(lesson) : lab.showHint()))}>
+        <button type="button" onClick={() => (lab.hasHint ? lab.showSolution(lesson) : lab.showHint())}>
           {lab.hasHint ? 'Show me' : 'Hint'}
         </button>
       )}
       {exercise && (
-        <button
-          type="button"
-          class="offer"
-          title={exercise.title}
-          onClick={singleClick(() => lab.openExercise(exercise))}
-        >
+        <button type="button" class="offer" title={exercise.title} onClick={() => lab.openExercise(exercise)}>
           Exercise
         </button>
       )}
       <button
         type="button"
         class={isSolved ? 'main' : ''}
-        onClick={singleClick(() => (next ? lab.startLesson(next) : lab.show('lessons')))}
+        onClick={() => (next ? lab.startLesson(next) : lab.show('lessons'))}
       >
         {next ? 'Next lesson' : 'All lessons'}
       </button>
       {!isSolved && lab.answeredAtMs !== null && (
-        <button type="button" class={lab.verdict ? 'main' : ''} onClick={singleClick(() => lab.tryAgain(lesson))}>
+        <button type="button" class={lab.verdict ? 'main' : ''} onClick={() => lab.tryAgain(lesson)}>
           Try again
         </button>
       )}

@@ -14,18 +14,18 @@ export function TimeBar({ lab }: { lab: Lab }): JSX.Element | null {
         <button type="button" class="play" onClick={() => lab.playOrPause()}>
           {player.isPlaying ? 'Pause' : 'Play'}
         </button>
-        <button type="button" onClick={() => player.jump(-BACK_MS)}>
+        <button type="button" data-repeats onClick={() => player.jump(-BACK_MS)}>
           Back 3 s
         </button>
         <span class="steps">
           Next
-          <button type="button" aria-label="Next event" onClick={() => void lab.step('event')}>
+          <button type="button" data-repeats aria-label="Next event" onClick={() => void lab.step('event')}>
             event
           </button>
-          <button type="button" aria-label="Next heartbeat" onClick={() => void lab.step('heartbeat')}>
+          <button type="button" data-repeats aria-label="Next heartbeat" onClick={() => void lab.step('heartbeat')}>
             heartbeat
           </button>
-          <button type="button" aria-label="Next state change" onClick={() => void lab.skip()}>
+          <button type="button" data-repeats aria-label="Next state change" onClick={() => void lab.skip()}>
             change
           </button>
         </span>
@@ -44,11 +44,11 @@ function SpeedControl({ lab: { player } }: { lab: Lab }): JSX.Element {
   const isFastest = player.speed === SPEEDS.at(-1);
   return (
     <span class="pace">
-      <button type="button" aria-label="Slower" disabled={isSlowest} onClick={() => player.shift(-1)}>
+      <button type="button" data-repeats aria-label="Slower" disabled={isSlowest} onClick={() => player.shift(-1)}>
         −
       </button>
       <output aria-label="Speed">{speedText(player.currentSpeed)}</output>
-      <button type="button" aria-label="Faster" disabled={isFastest} onClick={() => player.shift(1)}>
+      <button type="button" data-repeats aria-label="Faster" disabled={isFastest} onClick={() => player.shift(1)}>
         +
       </button>
     </span>

@@ -121,6 +121,7 @@ export class ActionRunner {
       return null;
     }
     if (action.kind === 'visit') return this.visit(machine, action.line);
+    if (action.kind === 'type') return this.type(machine, action.line);
     if (action.kind === 'start') return machine.isRunning ? `${machine.name} is already running` : start(machine);
     if (!machine.isRunning) return `${machine.name} is down`;
     switch (action.kind) {
@@ -137,8 +138,6 @@ export class ActionRunner {
       case 'failover':
         if (!machine.node?.membership) return `${machine.name} is not a cluster node`;
         return runCommand(machine, 'CLUSTER', 'FAILOVER', ...(action.how === 'PLAIN' ? [] : [action.how]));
-      case 'type':
-        return this.type(machine, action.line);
     }
   }
 
@@ -147,17 +146,22 @@ export class ActionRunner {
   private type(machine: Machine, line: string): Refusal {
     this.recording.mark('typed', machine.name, line);
     const { instance } = machine;
-    if (instance === null) return `${machine.name} is down`;
+    if (instance === null || !machine.isRunning) return this.refuseConnection(machine, 'is down');
     let session = this.sessions.get(machine);
     if (session === undefined || session.isClosed) {
       const connection = machine.openConsole();
-      if (connection === null) return `${machine.name} is still starting`;
+      if (connection === null) return this.refuseConnection(machine, 'is still starting');
       session = new ConsoleSession(machine, instance, connection);
       this.sessions.set(machine, session);
     }
     const fault = session.type(this.recording.expand(line));
     if (fault !== null) this.recording.mark('answer', machine.name, fault);
     return null;
+  }
+
+  private refuseConnection({ name }: Machine, why: string): Refusal {
+    this.recording.mark('answer', name, `Could not connect: ${name} ${why}`);
+    return `${name} ${why}`;
   }
 
   /** Records the replies that the node's console has received. */
