@@ -58,6 +58,12 @@ export class LiveBackend implements Backend {
    * are already known must be skipped after a reconnect.
    */
   private isFirst = true;
+  /** The server's ID for the current connection. */
+  private page = '';
+  /** The nodes to whose consoles the user has sent a command on this connection. */
+  private readonly consoles = new Set<string>();
+  /** Resolves when the server has received the last command. Two requests could overtake each other. */
+  private lastCommand: Promise<unknown> = Promise.resolve();
   private readonly ready: Promise<void>;
 
   constructor(private readonly transport: LiveTransport) {
@@ -67,11 +73,14 @@ export class LiveBackend implements Backend {
           this.isFirst = true;
         },
         received: (text) => {
-          this.take(JSON.parse(text));
+          const { page, ...view } = JSON.parse(text) as View & { page: string };
+          this.page = page;
+          this.take(view);
           resolve();
         },
         lost: () => {
-          this.take(disconnected(this.latest));
+          this.take(disconnected(this.latest, [...this.consoles]));
+          this.consoles.clear();
           resolve();
         },
       });
@@ -102,9 +111,22 @@ export class LiveBackend implements Backend {
   }
 
   async act(_atMs: number, action: Action): Promise<Scenario> {
-    if (this.transport.confirm(questionOf(action))) await this.post({ deed: actionText(action) });
+    await this.perform([action]);
     if (this.scenario === null) throw new Error('open() has not been called');
     return this.scenario;
+  }
+
+  /** Asks once for all actions. Resolves to false if the user declines or the cluster refuses. */
+  async perform(actions: readonly Action[]): Promise<boolean> {
+    if (!this.transport.confirm(actions.map(questionOf).join('\n'))) return false;
+    const request = { page: this.page, deed: actions.map(actionText).join('\n') };
+    const send = async (): Promise<boolean> => (await this.post(request)) === true;
+    const [first] = actions;
+    if (first?.kind !== 'type') return send();
+    this.consoles.add(first.node);
+    const sent = this.lastCommand.then(send, send);
+    this.lastCommand = sent;
+    return sent;
   }
 
   async packet(): Promise<PacketDetails | null> {
@@ -135,7 +157,7 @@ export class LiveBackend implements Backend {
 }
 
 /** The browser keeps reconnecting. Until it succeeds, the page must not present its last picture as current. */
-function disconnected(latest: View | null): View {
+function disconnected(latest: View | null, consoles: readonly string[]): View {
   const headline = {
     text: 'The page has no connection to sextet lab.',
     detail: `${latest?.picture.nodes.length ? 'The diagram is out of date. ' : ''}Start sextet lab again, and open the address that it prints.`,
@@ -143,7 +165,9 @@ function disconnected(latest: View | null): View {
   };
   const report = { headline, state: 'unknown', problems: [], findings: [] } as const;
   const picture = { atMs: 0, nodes: [], clients: [], flights: [], ways: [], ...latest?.picture, report };
-  return { picture, marks: [], knownUntilMs: picture.atMs };
+  const text = 'Error: The page has lost sextet lab, and with it the connection of this console and its state.';
+  const marks = consoles.map((who): Mark => ({ atMs: picture.atMs, kind: 'answer', who, text }));
+  return { picture, marks, knownUntilMs: picture.atMs };
 }
 
 /**

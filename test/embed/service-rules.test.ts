@@ -8,7 +8,8 @@ import type { LogEntry } from '../../src/embed/public.js';
 import { startCluster, startServer } from '../../src/embed/start.js';
 import { contactAddress } from '../../src/tools/admin/survey.js';
 import { withDeployment } from '../../src/tools/net/deployment.js';
-import { runLine, runWithRedirects } from '../../src/tools/watch/commands.js';
+import { runWithRedirects } from '../../src/tools/watch/commands.js';
+import { NodeConsole } from '../../src/tools/watch/console.js';
 import { Surveyor } from '../../src/tools/watch/surveyor.js';
 
 const SERVERLESS = 'elasticache-serverless:9.1';
@@ -124,8 +125,10 @@ test("the live view is exempt, and its console is a user's client", async () => 
   await surveyor.observe();
   const { endpoint } = [...surveyor.members.values()][0]!;
   expect([endpoint.key.hasService, hints]).toEqual([true, []]);
-  expect(await runLine(endpoint, 'KEYS *')).toContain('unknown command');
-  expect(String(await runWithRedirects(endpoint, 'KEYS *'))).toContain('unknown command');
+  const console = new NodeConsole();
+  onTestFinished(() => console.close());
+  expect(await new Promise((show) => console.enter(endpoint, 'KEYS *', show))).toContain('unknown command');
+  expect(await new Promise((show) => runWithRedirects(endpoint, 'KEYS *', show))).toContain('unknown command');
 });
 
 test('the cluster check lists every broken rule, and no command fails', async () => {

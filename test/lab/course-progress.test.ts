@@ -15,6 +15,16 @@ test('progress survives a reload, never falls, ignores unknown values and can be
   expect(visit().statusOf('slots')).toBeUndefined();
 });
 
+test("only the link of the student's own answer earns a status after a reload", () => {
+  const items = new Map<string, string>();
+  const store = { getItem: (key) => items.get(key) ?? null, setItem: items.set.bind(items) };
+  const visit = () => new CourseProgress(() => ({ ...store, removeItem: items.delete.bind(items) }));
+  visit().saveAnswer('slots', 'mine', 'shown');
+  expect(['mine', 'shared'].map((link) => visit().creditOf('slots', link))).toEqual(['shown', null]);
+  visit().reset('slots');
+  expect(visit().creditOf('slots', 'mine')).toBeNull();
+});
+
 test('progress is kept in memory if the browser blocks its storage', () => {
   const course = new CourseProgress(() => {
     throw new Error('SecurityError');

@@ -1,19 +1,21 @@
 /**
  * The HTTP API through which the lab's page observes and controls a running cluster.
  *
- *   GET  live?key=…                   streams views of the cluster as server-sent events
- *   POST live?key=…  {"deed": …}      performs an action, encoded as in a lab link
- *   POST live?key=…  {"question": …}  returns the explanation of a cluster, node or slot
+ *   GET  live?key=…                          streams views of the cluster as server-sent events, with an ID of the page
+ *   POST live?key=…  {"page": …, "deed": …}  performs actions, one a line, encoded as in a lab link
+ *   POST live?key=…  {"question": …}         returns the explanation of a cluster, node or slot
+ *
+ * A page's ID and its consoles last as long as its stream.
  *
  * The access key is in the fragment (`#…`) of the URL printed in the terminal. Browsers do not send the fragment to any
  * server, so other pages and other users of this machine cannot learn it.
  */
-import { randomBytes, timingSafeEqual } from 'node:crypto';
+import { randomBytes, randomUUID, timingSafeEqual } from 'node:crypto';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { UserError } from '../../tools/user-error.js';
-import type { Watch } from '../../tools/watch/watch.js';
+import type { PageSession, Watch } from '../../tools/watch/watch.js';
 import { readAction } from '../../sim/playback/link.js';
-import type { Question } from '../../sim/playback/types.js';
+import type { Action, Question } from '../../sim/playback/types.js';
 import { type RouteHandler, sendError } from './page-server.js';
 
 const MAX_BODY_LENGTH = 100_000;
@@ -22,6 +24,7 @@ const JSON_TYPE = 'application/json';
 export class LiveApi implements RouteHandler {
   readonly path = 'live';
   readonly key = randomBytes(24).toString('hex');
+  private readonly sessions = new Map<string, PageSession>();
 
   constructor(private readonly watch: Watch) {}
 
@@ -45,17 +48,26 @@ export class LiveApi implements RouteHandler {
 
   private stream(response: ServerResponse): void {
     response.writeHead(200, { 'Content-Type': 'text/event-stream' });
-    const stop = this.watch.listen((view) => response.write(`data: ${JSON.stringify(view)}\n\n`));
-    response.on('close', stop);
+    const page = randomUUID();
+    const session = this.watch.listen((view) => response.write(`data: ${JSON.stringify({ ...view, page })}\n\n`));
+    this.sessions.set(page, session);
+    response.on('close', () => {
+      this.sessions.delete(page);
+      session.close();
+    });
   }
 
   private async perform(body: LiveRequest): Promise<{ answer: unknown } | { problem: string }> {
     try {
       if ('question' in body) return { answer: await this.watch.ask(body.question) };
-      const deed = readAction(body.deed);
-      if ('wrong' in deed) return { problem: deed.wrong };
-      await this.watch.act(deed);
-      return { answer: null };
+      const actions: Action[] = [];
+      for (const action of body.deed.split('\n').map(readAction)) {
+        if ('wrong' in action) return { problem: action.wrong };
+        actions.push(action);
+      }
+      const session = this.sessions.get(body.page);
+      if (session === undefined) return { problem: 'Nothing was sent, because the page has lost its connection.' };
+      return { answer: await session.act(actions) };
     } catch (error) {
       if (error instanceof UserError) return { problem: error.message };
       throw error;
@@ -63,7 +75,7 @@ export class LiveApi implements RouteHandler {
   }
 }
 
-type LiveRequest = { readonly deed: string } | { readonly question: Question };
+type LiveRequest = { readonly page: string; readonly deed: string } | { readonly question: Question };
 
 async function read(request: IncomingMessage): Promise<LiveRequest | null> {
   let text = '';
@@ -80,8 +92,8 @@ async function read(request: IncomingMessage): Promise<LiveRequest | null> {
 
 function parseRequest(body: unknown): LiveRequest | null {
   if (!isObject(body)) return null;
-  const { deed, question } = body;
-  if (typeof deed === 'string') return { deed };
+  const { page, deed, question } = body;
+  if (typeof deed === 'string') return { page: typeof page === 'string' ? page : '', deed };
   if (!isObject(question) || typeof question.node !== 'string') return null;
   const { about, node, other, slot } = question;
   if (about === 'cluster') return { question: { about, node } };

@@ -15,14 +15,14 @@ import type {
   View,
 } from '../../sim/playback/types.js';
 import type { Exercise, Failed } from '../../sim/exercises/types.js';
-import { readLink } from '../../sim/playback/link.js';
+import { linkOf, readLink } from '../../sim/playback/link.js';
 import type { Lesson } from '../../sim/lessons/lesson.js';
 import { LESSONS } from '../../sim/lessons/table.js';
 import type { Backend } from '../backend.js';
 import { ExerciseSession } from './exercise/session.js';
 import { breaksIn, marksUntil, verdictsIn } from './marks.js';
 import { orderOf } from './stage/shards.js';
-import { CourseProgress, keyOf } from './story/course-progress.js';
+import { CourseProgress, type Credit, keyOf } from './story/course-progress.js';
 import { askedAt, isWaiting, nextPause, type Progress, progressAt } from './story/progress.js';
 import { Player, SPEEDS } from './time/player.js';
 
@@ -57,6 +57,7 @@ export const NOTABLE_KINDS: readonly MarkKind[] = ['scene', 'outcome', 'deed', '
 const SKIP_STEP_MS = 500;
 const MAX_SKIP_MS = 60_000;
 const KEPT_EVENTS = 200;
+const KEPT_REPLIES = 2000;
 /** The lowest speed at which playback starts by itself. A failover then takes about eight seconds. */
 const AUTOPLAY_SPEED = 0.5;
 /** Slow enough to follow a single packet. */
@@ -90,7 +91,7 @@ export class Lab {
   private lastFailure: Failure | null = null;
   private wantsHint = false;
   /** The status that a correct verdict earns. It is null for a verdict that a shared link only replays. */
-  private credit: 'shown' | 'solved' | null = null;
+  private credit: Credit | null = null;
   /** Incremented when the run changes or `skip()` is called. A `skip()` in progress stops when this value changes. */
   private revision = 0;
   /** Resolves when the last change of the run has finished. */
@@ -161,15 +162,15 @@ export class Lab {
       this.selected = null;
       this.counterpart = null;
       this.wantsHint = false;
-      this.credit = null;
+      this.credit = scenario.lesson === null ? null : this.course.creditOf(scenario.lesson, linkOf(scenario, 0));
       if (scenario.lesson !== null) this.course.reach(scenario.lesson, 'started');
       await this.player.explore(0);
       this.player.startAt(atMs);
     });
   }
 
-  /** Applies the actions in order at the current time. */
-  async act(...actions: readonly Action[]): Promise<void> {
+  /** Applies the actions in order at the current time. Resolves to false if they were not accepted. */
+  async act(...actions: readonly Action[]): Promise<boolean> {
     const atMs = this.player.targetMs;
     if (this.isAsking) this.credit ??= 'solved';
     const done = this.attempt(async () => {
@@ -179,12 +180,14 @@ export class Lab {
       } finally {
         this.scenario = scenario; // once, so that the address never holds half of a partition
       }
-      if (this.backend.capabilities.time) this.marks = this.marks.filter((mark) => mark.atMs <= atMs);
+      if (this.lesson && this.credit) this.course.saveAnswer(this.lesson.name, linkOf(scenario, 0), this.credit);
+      this.marks = this.marks.filter((mark) => mark.atMs <= atMs);
     });
     const { revision } = this;
     await done;
     // An answer is checked only while time passes. A later change, such as Try again, decides for itself.
     if (this.isAsking && revision === this.revision) this.autoplay();
+    return this.problem === null;
   }
 
   get lesson(): Lesson | undefined {
@@ -427,7 +430,8 @@ export class Lab {
   }
 }
 
-/** Discards old keyspace events of a live cluster, because the list would otherwise grow without bound. */
+/** Discards old keyspace events and replies of a live cluster, which would otherwise grow without bound. */
 function withoutOldEvents(marks: readonly Mark[]): readonly Mark[] {
-  return marks.filter(({ kind }, at) => kind !== 'log' || at >= marks.length - KEPT_EVENTS);
+  const kept: Partial<Record<MarkKind, number>> = { log: KEPT_EVENTS, typed: KEPT_REPLIES, answer: KEPT_REPLIES };
+  return marks.filter(({ kind }, at) => at >= marks.length - (kept[kind] ?? marks.length));
 }

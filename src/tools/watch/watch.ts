@@ -5,6 +5,8 @@
  *   Surveyor ──▶ observation ───┼─▶ a report: the headline, and what `status` and `doctor` say
  *                               └─▶ marks, the entries of the event log
  *
+ * The consoles belong to one page, and so do their commands and replies. All other marks go to every page.
+ *
  * Times are Unix times, as in the logs of the nodes. A survey never changes a node's configuration.
  */
 import type { NodeLine } from '../../client/cluster-nodes.js';
@@ -26,10 +28,12 @@ import { slotsIn } from '../plan.js';
 import { UserError } from '../user-error.js';
 import { pause } from '../wait.js';
 import { answerOf } from './answer.js';
-import { shutDownNode, runLine, runWithRedirects } from './commands.js';
+import { runWithRedirects, shutDownNode } from './commands.js';
+import { NodeConsole } from './console.js';
 import { EventTeller } from './events.js';
 import type { Member } from './member.js';
 import { Reporter } from './report.js';
+import { redactLine, withoutPassword } from './secrets.js';
 import { SlotTracker } from './slot-tracker.js';
 import { snapshotOf } from './snapshot.js';
 import { type Observation, type ObservedNode, type Seeds, Surveyor } from './surveyor.js';
@@ -37,17 +41,32 @@ import { type Observation, type ObservedNode, type Seeds, Surveyor } from './sur
 /** The pause between two surveys, and thus about the time by which an event is dated later than in the node's log. */
 const POLL_MS = 250;
 const MAX_MARKS = 2_000;
-/** Matches command lines that may contain a password, so that they can be hidden from the timeline. */
-const SECRET = /\b(auth2?|requirepass|masterauth|setuser|\w*-pass)\b/i;
 
 const FAILOVER_MODES = { PLAIN: 'coordinated', FORCE: 'force', TAKEOVER: 'takeover' } as const;
 
 export type Listener = (view: View) => void;
 
+/** One page's access to the cluster. */
+export interface PageSession {
+  /**
+   * Performs the actions in order. Resolves to false if one is refused, and publishes the reason as a mark, as the
+   * simulator does. It does not wait for the reply to a command, which arrives as a mark too.
+   */
+  act(actions: readonly Action[]): Promise<boolean>;
+  /** Ends the updates, and closes the connections of the page's consoles. */
+  close(): void;
+}
+
+interface Page {
+  readonly listener: Listener;
+  /** By node ID. */
+  readonly consoles: Map<string, NodeConsole>;
+  /** True until the page has its first view. */
+  isNew: boolean;
+}
+
 export class Watch {
-  private readonly listeners = new Set<Listener>();
-  /** The listeners that have yet to get their first view. */
-  private readonly newcomers = new Set<Listener>();
+  private readonly pages = new Set<Page>();
   private readonly events = new EventTeller();
   private readonly reporter = new Reporter();
   private slots = new SlotTracker();
@@ -56,6 +75,7 @@ export class Watch {
   private readonly initialNodes: readonly NodeSnapshot[];
   private marks: readonly Mark[] = [];
   private isPolling = false;
+  private isMoving = false;
 
   private constructor(
     private readonly surveyor: Surveyor,
@@ -72,31 +92,30 @@ export class Watch {
     return new Watch(surveyor, await surveyor.observe());
   }
 
-  /**
-   * Calls `listener` with a current view and all marks so far, and then with every update. Returns a function that
-   * unsubscribes.
-   */
-  listen(listener: Listener): () => void {
-    this.listeners.add(listener);
-    this.newcomers.add(listener);
+  /** Calls `listener` with a current view and all marks so far, and then with every update. */
+  listen(listener: Listener): PageSession {
+    const page: Page = { listener, consoles: new Map(), isNew: true };
+    this.pages.add(page);
     if (this.isPolling) this.publish();
     else void this.keepPolling();
-    return () => {
-      this.listeners.delete(listener);
-      this.newcomers.delete(listener);
-    };
+    return { act: (actions) => this.act(page, actions), close: () => this.leave(page) };
   }
 
   close(): void {
-    this.listeners.clear();
+    for (const page of this.pages) this.leave(page);
     this.surveyor.close();
+  }
+
+  private leave(page: Page): void {
+    this.pages.delete(page);
+    for (const console of page.consoles.values()) console.close();
   }
 
   // ── polling ───────────────────────────────────────────────────────────────
 
   private async keepPolling(): Promise<void> {
     this.isPolling = true;
-    while (this.listeners.size > 0) {
+    while (this.pages.size > 0) {
       this.observation = await this.surveyor.observe();
       this.picture = this.pictureOf(this.observation);
       this.publish(...this.events.tell(this.observation, this.slots), ...this.keyEvents());
@@ -122,7 +141,8 @@ export class Watch {
   }
 
   private mark(kind: MarkKind, who: string | null, text: string): Mark {
-    return { atMs: Date.now(), kind, who, text };
+    const passwords = new Set([...this.surveyor.members.values()].map(({ endpoint }) => endpoint.key.password));
+    return { atMs: Date.now(), kind, who, text: [...passwords].reduce(withoutPassword, text) };
   }
 
   /**
@@ -131,61 +151,80 @@ export class Watch {
    */
   private publish(...marks: readonly Mark[]): void {
     this.marks = [...this.marks, ...marks.filter(({ kind }) => kind !== 'log')].slice(-MAX_MARKS);
+    for (const page of this.pages) this.send(page, marks);
+  }
+
+  private send(page: Page, marks: readonly Mark[]): void {
+    if (!this.pages.has(page)) return;
     const atMs = Date.now();
     const view = { picture: { ...this.picture, atMs }, marks, knownUntilMs: atMs };
-    for (const listener of this.listeners)
-      listener(
-        this.newcomers.delete(listener) ? { ...view, marks: this.marks, initialNodes: this.initialNodes } : view,
-      );
+    page.listener(page.isNew ? { ...view, marks: this.marks, initialNodes: this.initialNodes } : view);
+    page.isNew = false;
   }
 
   // ── actions and questions ─────────────────────────────────────────────────
 
-  /**
-   * Performs an action on the cluster. If the action is rejected, the error is published as a timeline event, as in the
-   * simulator.
-   */
-  async act(action: Action): Promise<void> {
-    const who = 'node' in action ? action.node : null;
-    const isSecret = 'line' in action && SECRET.test(action.line);
-    const shown = isSecret ? { ...action, line: '…' } : action;
-    if (shown.kind === 'type') this.publish(this.mark('typed', who, shown.line));
-    else this.publish(this.mark('deed', who, describeAction(shown)));
+  private async act(page: Page, actions: readonly Action[]): Promise<boolean> {
+    for (const action of actions) {
+      if ('line' in action) {
+        void this.enter(page, action);
+        continue;
+      }
+      const who = 'node' in action ? action.node : null;
+      this.publish(this.mark('deed', who, describeAction(action)));
+      try {
+        await this.perform(action);
+      } catch (error) {
+        if (!(error instanceof UserError)) throw error;
+        this.publish(this.mark('refusal', who, error.message));
+        return false;
+      }
+    }
+    return true;
+  }
+
+  /** Whatever happens to the command, the node's console gets an answer. */
+  private async enter(page: Page, { kind, node, line }: Extract<Action, { line: string }>): Promise<void> {
+    const show = (text: string): void => this.send(page, [this.mark('answer', node, text)]);
+    this.send(page, [this.mark('typed', node, redactLine(line))]);
     try {
-      for (const answer of await this.perform(action)) this.publish(this.mark('answer', who, answer));
+      const { id, endpoint } = this.member(node);
+      if (kind === 'visit') return await runWithRedirects(endpoint, line, show);
+      const console = page.consoles.get(id) ?? new NodeConsole();
+      page.consoles.set(id, console);
+      console.enter(endpoint, line, show);
     } catch (error) {
       if (!(error instanceof UserError)) throw error;
-      this.publish(this.mark('refusal', who, error.message));
+      show(error.message);
     }
   }
 
-  private async perform(action: Action): Promise<readonly string[]> {
+  private async perform(action: Action): Promise<void> {
     switch (action.kind) {
       case 'kill':
-        await shutDownNode(this.member(action.node).endpoint);
-        return [];
+        return shutDownNode(this.member(action.node).endpoint);
       case 'failover':
         // For a primary, `promote` would choose a replica, which the user has not confirmed.
         if ((await this.ownLineOf(action.node))?.role !== 'replica')
           throw new UserError(`${action.node} is not a replica`);
         await promote(this.operatorAt(action.node), this.node(action.node).id, FAILOVER_MODES[action.how]);
-        return [];
-      case 'move': {
-        const [from, to] = action.slots;
-        const slots = slotsIn([{ from, to }]);
-        const owned = new Set(slotsIn((await this.ownLineOf(action.from))?.slots ?? []));
-        const foreign = slots.find((slot) => !owned.has(slot));
-        if (foreign !== undefined) throw new UserError(`${action.from} does not own slot ${foreign}`);
-        await moveSlots(this.operatorAt(action.from), slots, this.node(action.to).id);
-        return [];
-      }
-      case 'type':
-        return [await runLine(this.member(action.node).endpoint, action.line)];
-      case 'visit':
-        return runWithRedirects(this.member(action.node).endpoint, action.line);
+        return;
+      case 'move':
+        // The second migration would take the open slots of the first for the remains of a failure.
+        if (this.isMoving) throw new UserError('the lab is already migrating slots; wait until that has ended');
+        this.isMoving = true;
+        return this.move(action).finally(() => (this.isMoving = false));
       default:
         throw new UserError('this action is not available on a live cluster');
     }
+  }
+
+  private async move({ from, to, slots: [first, last] }: Extract<Action, { kind: 'move' }>): Promise<void> {
+    const slots = slotsIn([{ from: first, to: last }]);
+    const owned = new Set(slotsIn((await this.ownLineOf(from))?.slots ?? []));
+    const foreign = slots.find((slot) => !owned.has(slot));
+    if (foreign !== undefined) throw new UserError(`${from} does not own slot ${foreign}`);
+    await moveSlots(this.operatorAt(from), slots, this.node(to).id);
   }
 
   /** Returns null if the node is unreachable, or if either node has left since the page has chosen it. */

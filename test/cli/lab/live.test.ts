@@ -96,24 +96,27 @@ describe('the lab connected to a running cluster', () => {
     const asked: string[] = [];
     const { playback, received, close } = await browse(asked);
     const [one] = ports;
-    await playback.act(0, { kind: 'type', node: one, line: 'SET a "b c"' });
-    await playback.act(0, { kind: 'type', node: one, line: `CONFIG SET requirepass ${PASSWORD}` });
+    const marks: string[] = [];
+    for (const line of ['SET a "b c"', 'CONFIG SET requirepass new-one']) {
+      await playback.act(0, { kind: 'type', node: one, line });
+      marks.push(...(await marksUntil(playback, ({ kind }) => kind === 'answer')));
+    }
     await playback.act(0, { kind: 'failover', node: one, how: 'PLAIN' });
     await playback.act(0, { kind: 'disk', node: one, isFull: true });
-    const marks = await marksUntil(playback, ({ text }) => text.includes('live cluster'));
+    marks.push(...(await marksUntil(playback, ({ text }) => text.includes('live cluster'))));
     close();
     expect(asked[0]).toBe(`Send this command to ${one}?\n\nSET a "b c"`);
     expect(marks).toEqual([
       `typed ${one}: SET a "b c"`,
       `answer ${one}: OK`,
-      `typed ${one}: …`,
+      `typed ${one}: CONFIG SET requirepass (redacted)`,
       `answer ${one}: OK`,
       `deed ${one}: ${one} receives CLUSTER FAILOVER`,
       `refusal ${one}: ${one} is not a replica`,
       `deed ${one}: the disk of ${one} is full`,
       `refusal ${one}: this action is not available on a live cluster`,
     ]);
-    expect(received.join()).not.toContain(PASSWORD);
+    expect(received.join()).not.toMatch(new RegExp(`${PASSWORD}|new-one`));
   });
 
   test('questions about slots and nodes are answered even if the server does not support CLUSTER EXPLAIN', async () => {

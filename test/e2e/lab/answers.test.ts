@@ -74,6 +74,19 @@ inBrowser('wrong answers in the browser', (lab) => {
     await page.waitForURL(/steps=\d+:type:7001:PING\//);
   });
 
+  test('a reload between a correct answer and its verdict keeps the solved mark', async () => {
+    const page = await open('election');
+    await press(page, '5', 'k');
+    await said(page, 'Checking…');
+    await page.waitForURL(/steps=/);
+    await page.reload();
+    await said(page, 'Press Play for the verdict.');
+    await press(page, '+', '+', '+', '+', '+', ' ');
+    await said(page, /^Correct\.$/);
+    await button(page, 'Lessons').click();
+    expect(await page.locator('.course span').innerText()).toMatch(/^1 of/);
+  });
+
   test('the heading has the focus when a lesson starts and when it asks its question', async () => {
     const page = await lab().open();
     await press(page, '+', '+', '+', 'l');

@@ -54,8 +54,8 @@ export class Story {
     return running.out;
   }
 
-  async create(): Promise<void> {
-    await this.sextet('up', '--detach', '--port', '0', '--config', 'cluster-node-timeout=2000');
+  async create(...args: string[]): Promise<void> {
+    await this.sextet('up', '--detach', '--port', '0', '--config', 'cluster-node-timeout=2000', ...args);
   }
 
   async status(): Promise<Status> {
@@ -68,8 +68,16 @@ export class Story {
 
   /** Stops the earlier lab, starts one for the first node's address, and returns the address of its page. */
   async startLab(...args: string[]): Promise<string> {
+    return this.startLabWith(String((await this.status()).nodes[0]?.port), ...args);
+  }
+
+  startLabForDirectory(): Promise<string> {
+    return this.startLabWith('--dir', this.dir);
+  }
+
+  private async startLabWith(...args: string[]): Promise<string> {
     await this.stopLab();
-    const lab = this.start('lab', String((await this.status()).nodes[0]?.port), '--no-open', ...args);
+    const lab = this.start('lab', '--no-open', ...args);
     this.labs.push(lab);
     await lab.waitForOutput('Ctrl-C');
     return /http:\S+/.exec(lab.out)?.[0] ?? '';

@@ -43,6 +43,7 @@ function Controls({ lab }: { lab: Lab }): JSX.Element {
           <span class="count">
             <button
               type="button"
+              data-repeats
               aria-label="Remove a client"
               disabled={count === 0}
               onClick={() => setClients(count - 1)}
@@ -52,6 +53,7 @@ function Controls({ lab }: { lab: Lab }): JSX.Element {
             {count} background {count === 1 ? 'client' : 'clients'}
             <button
               type="button"
+              data-repeats
               aria-label="Add a client"
               disabled={count >= MAX_CLIENTS}
               onClick={() => setClients(count + 1)}
@@ -77,12 +79,12 @@ function VisitForm({ lab }: { lab: Lab }): JSX.Element {
   const [chosen, setChosen] = useState('');
   const names = lab.order.toSorted((a, b) => Number(a) - Number(b));
   const node = names.includes(chosen) ? chosen : names[0];
-  const submit = (event: Event): void => {
+  const submit = async (event: Event): Promise<void> => {
     event.preventDefault();
     if (node === undefined || line.trim() === '') return;
-    void lab.act({ kind: 'visit', node, line: line.trim() });
+    const isSent = await lab.act({ kind: 'visit', node, line: line.trim() });
     // Live mode does not draw clients, so the reply appears in the node's console.
-    if (!lab.can('clients')) lab.select({ kind: 'node', node });
+    if (isSent && !lab.can('clients')) lab.select({ kind: 'node', node });
   };
   return (
     <form onSubmit={submit}>

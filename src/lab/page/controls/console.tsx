@@ -23,12 +23,12 @@ export function Console({ lab, node }: { lab: Lab; node: string }): JSX.Element 
     const form = transcript.current.parentElement!;
     if (form.matches(':focus-within')) form.scrollIntoView({ block: 'nearest' });
   }, [past.length]);
-  const submit = (event: Event): void => {
+  const submit = async (event: Event): Promise<void> => {
     event.preventDefault();
     setLine('');
     if (line.trim() === '') return;
     typedBy(lab).unshift(line.trim());
-    void lab.act({ kind: 'type', node, line: line.trim() });
+    if (!(await lab.act({ kind: 'type', node, line: line.trim() }))) setLine((next) => next || line);
   };
   if (!lab.can('type')) return null;
   return (

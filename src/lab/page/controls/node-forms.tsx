@@ -51,10 +51,9 @@ export function MoveForm({ lab, node }: { lab: Lab; node: NodeSnapshot }): JSX.E
   const range = node.slots.find(([from, last]) => from <= first && first <= last);
   const available = range && range[1] - first + 1;
   const count = Number(typedCount ?? Math.min(DEFAULT_SLOT_COUNT, available ?? 1));
-  const submit = (event: Event): void => {
+  const submit = async (event: Event): Promise<void> => {
     event.preventDefault();
-    void lab.act({ kind: 'move', from: node.name, to, slots: [first, first + count - 1] });
-    setFirst(null);
+    if (await lab.act({ kind: 'move', from: node.name, to, slots: [first, first + count - 1] })) setFirst(null);
   };
   return (
     <form onSubmit={submit}>

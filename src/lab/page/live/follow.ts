@@ -1,10 +1,28 @@
 /** Connects the page to a live cluster. */
+import type { Action } from '../../../sim/playback/types.js';
 import type { LiveBackend } from '../../live-backend.js';
 import { DEFAULT_SCENARIO, Lab } from '../lab.js';
 
+class LiveLab extends Lab {
+  constructor(private readonly live: LiveBackend) {
+    super(live);
+  }
+
+  /** A real cluster goes on during an action, so neither the picture nor the next action waits for it. */
+  override async act(...actions: readonly Action[]): Promise<boolean> {
+    this.problem = null;
+    try {
+      return await this.live.perform(actions);
+    } catch (error) {
+      this.fail(error);
+      return false;
+    }
+  }
+}
+
 /** Creates a lab that follows the snapshots pushed by a live backend. */
 export function followLive(live: LiveBackend): Lab {
-  const lab = new Lab(live);
+  const lab = new LiveLab(live);
   live.onSnapshot = (atMs) => lab.player.seek(atMs);
   void lab.open(DEFAULT_SCENARIO);
   return lab;

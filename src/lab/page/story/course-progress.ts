@@ -4,9 +4,12 @@ import type { Exercise, ExerciseName } from '../../../sim/exercises/types.js';
 /** In ascending order. `shown` means that "Show me" answered the question. */
 const STATUSES = ['started', 'shown', 'solved'] as const;
 export type LessonStatus = (typeof STATUSES)[number];
+/** The status that an answer earns if it is correct. */
+export type Credit = Exclude<LessonStatus, 'started'>;
 
 /** Each lesson has its own item, so two tabs do not overwrite each other's progress. */
 const PREFIX = 'sextet-lab-lesson:';
+const ANSWER_PREFIX = 'sextet-lab-answer:';
 const DRAFT_PREFIX = 'sextet-lab-draft:';
 const HISTORY_PREFIX = 'sextet-lab-history:';
 /** The histories of all exercises then take less than half of the 5 million characters that browsers allow. */
@@ -51,6 +54,18 @@ export class CourseProgress {
   reset(lesson: string): void {
     this.statuses.delete(lesson);
     this.withStore((store) => store.removeItem(PREFIX + lesson));
+    this.withStore((store) => store.removeItem(ANSWER_PREFIX + lesson));
+  }
+
+  /** Remembers the link of the student's last answer. After a reload, only this tells it from a shared link. */
+  saveAnswer(lesson: string, link: string, credit: Credit): void {
+    this.withStore((store) => store.setItem(ANSWER_PREFIX + lesson, `${credit} ${link}`));
+  }
+
+  /** Returns null unless the link is that of the student's last answer. */
+  creditOf(lesson: string, link: string): Credit | null {
+    const stored = this.withStore((store) => store.getItem(ANSWER_PREFIX + lesson));
+    return (['shown', 'solved'] as const).find((credit) => stored === `${credit} ${link}`) ?? null;
   }
 
   get hasUnsavedDrafts(): boolean {
