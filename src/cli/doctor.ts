@@ -9,7 +9,6 @@ import { inspectAll } from '../tools/doctor/inspect.js';
 import { ClusterDirectory, type ClusterDescription } from '../tools/up/cluster-directory.js';
 import { membersThatLeft } from '../tools/up/recovery/nodes-conf.js';
 import { inspectionEntryOf } from '../tools/net/entry.js';
-import { LOCALHOST } from '../deploy/ports.js';
 import { type DiscoveredNode, isRunning, discoverNodes } from '../tools/running/discovery.js';
 import { orphansOf } from '../tools/running/orphans.js';
 import { counted, UserError } from '../tools/user-error.js';
@@ -31,6 +30,8 @@ import { type Diagnosis, diagnoseEndpoints } from './sentinel/doctor.js';
 import type { Terminal } from './terminal.js';
 import { describeInForce, describeUnapplied, driftOf } from './deployment/drift.js';
 import { selectionOf } from './deployment/selection.js';
+import { formatAddress } from '../client/address.js';
+import { addressOfMember } from '../tools/up/moved-nodes.js';
 
 const OPTIONS = {
   ...SERVER_OPTIONS,
@@ -97,7 +98,7 @@ async function inspect(options: DoctorOptions, terminal: Terminal, root: string)
   const left = membersThatLeft(clusterDir, description);
   const members = description.members
     .filter((member) => !left.includes(member))
-    .map(({ port }) => ({ address: { host: LOCALHOST, port }, key: credentials }));
+    .map((member) => ({ address: addressOfMember(member), key: credentials }));
   const nodes = await discoverNodes(clusterDir, description);
   for (const { connection } of nodes) connection?.close();
   if (!(await isDown(nodes, members))) {
@@ -122,7 +123,7 @@ async function isDown(nodes: readonly DiscoveredNode[], members: readonly Endpoi
 
 /** The rules know only addresses, so they cannot say how a stopped node of the data directory is started. */
 function withLocalAdvice({ checked, findings }: Diagnosis, nodes: readonly DiscoveredNode[]): Diagnosis {
-  const stopped = nodes.filter((node) => !isRunning(node)).map(({ member }) => `${LOCALHOST}:${member.port}`);
+  const stopped = nodes.filter((node) => !isRunning(node)).map(({ member }) => formatAddress(addressOfMember(member)));
   const advise = (finding: Finding): Finding => {
     const addresses = [...finding.at, ...(finding.what.match(/[\d.]+:\d+/g) ?? [])];
     if (!addresses.some((address) => stopped.includes(address))) return finding;

@@ -18,7 +18,15 @@ import { atMostOneAddress, targetOf } from './admin/target.js';
 import { localAccessOf, withGuiAdvice } from './cluster/gui-advice.js';
 import { restStatusOf } from './cluster/local-rest.js';
 import { currentShell, formatCommand } from './cluster/shell-command.js';
-import { type Status, statusJson, statusOf, statusText, withDrift, withProxy } from './cluster/status-report.js';
+import {
+  type Status,
+  statusJson,
+  statusOf,
+  statusText,
+  withDrift,
+  withNodeChanges,
+  withProxy,
+} from './cluster/status-report.js';
 import { watch } from './cluster/watch.js';
 import { NO_COLOR_OPTION } from './common-options.js';
 import { driftOf } from './deployment/drift.js';
@@ -181,7 +189,7 @@ async function readStatus(target: Target, root: string): Promise<Status> {
   if (!('dir' in target)) return status;
   const rest = await restStatusOf(target.dir);
   const nodes = status.nodes.map((node) => ({ ...node, isPaused: !node.line && !!node.pid && isPaused(node.pid) }));
-  const advised = withGuiAdvice({ ...status, nodes }, localAccessOf(target.dir));
+  const advised = withGuiAdvice(withNodeChanges({ ...status, nodes }, target.dir), localAccessOf(target.dir));
   return withProxy({ ...advised, ...(rest && { rest }) }, await localProxyOf(target.dir));
 }
 

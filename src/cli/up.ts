@@ -39,7 +39,6 @@ import {
   hasEdits,
   hasRunningNodes,
   mustRestart,
-  snapshotCleanupFor,
   resume,
   stopForRestart,
 } from './deployment/apply.js';
@@ -52,6 +51,7 @@ import type { Terminal } from './terminal.js';
 import { completeChange } from '../tools/up/pending-change.js';
 import { printCluster } from './cluster/start-report.js';
 import { fillIfNew, seedRecordOf } from './deployment/seed.js';
+import { snapshotCleanupFor } from '../tools/running/carry-over.js';
 
 const OPTIONS = {
   ...DEPLOYMENT_OPTIONS,

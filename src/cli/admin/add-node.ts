@@ -11,7 +11,6 @@ import { isReachable, type LocalTarget, type ReachableNode, type Survey } from '
 import type { Endpoint } from '../../tools/net/access.js';
 import { SLOT_COUNT } from '../../tools/plan.js';
 import type { Member } from '../../tools/up/cluster-directory.js';
-import { LOCALHOST } from '../../deploy/ports.js';
 import { firstFew, UserError } from '../../tools/user-error.js';
 import { currentShell, formatCommand } from '../cluster/shell-command.js';
 import { NO_COLOR_OPTION } from '../common-options.js';
@@ -21,6 +20,7 @@ import { flagOption, type ParsedOptions, type Subcommand, stringOption, UsageErr
 import type { Terminal } from '../terminal.js';
 import { withOperator } from './operator.js';
 import { atMostOneAddress, CLUSTER_OPTION, targetOf } from './target.js';
+import { addressOfMember } from '../../tools/up/moved-nodes.js';
 
 const OPTIONS = {
   replica: flagOption('--replica', 'add a replica to the primary that has the fewest'),
@@ -133,7 +133,7 @@ async function addLocal(
     : addMember(target, primary?.member ?? null, server, progress, adviceFor));
   const label = `${member.name} on port ${member.port}`;
   const endpoint = {
-    address: { host: LOCALHOST, port: member.port },
+    address: addressOfMember(member),
     key: { user: null, ...dir.loginOf(description) },
   };
   if (description.standalone) {

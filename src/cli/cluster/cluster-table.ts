@@ -8,10 +8,16 @@ import { formatRanges } from '../../tools/plan.js';
 import { LOCALHOST } from '../../deploy/ports.js';
 import { formatBytes } from '../byte-size.js';
 import type { Cell, Terminal } from '../terminal.js';
+import type { NodeProfile } from '../../tools/up/own-like.js';
 
 /** A row of the table. `line` is null if the node is unreachable. */
 export type NodeRow = Pick<SurveyedNode, 'member' | 'pid' | 'line'> &
-  Partial<Pick<SurveyedNode, 'id' | 'host' | 'usage'>> & { readonly hasLeft?: boolean; readonly isPaused?: boolean };
+  Partial<Pick<SurveyedNode, 'id' | 'host' | 'usage'>> & {
+    readonly hasLeft?: boolean;
+    readonly isPaused?: boolean;
+    /** Set only if the nodes of a data directory differ in it. */
+    readonly profile?: NodeProfile;
+  };
 
 /** How many characters of a node ID to show. This is enough to search for the node in a log. */
 const SHORT_ID = 8;
@@ -23,6 +29,7 @@ const COLUMNS: readonly Column[] = [
   ['node',    (node) => (isLocalNode(node) ? node.member.name : '')],
   ['address', addressOf],
   ['role',    roleOf],
+  ['profile', ({ profile }) => (profile ? [profile.compat, ...profile.modules].join('+') : '')],
   ['slots',   ({ line }) => formatRanges(line?.slots ?? [])],
   ['keys',    ({ usage }) => (usage ? String(usage.keys ?? '?') : '')],
   ['memory',  ({ usage }) => (usage ? (usage.memoryBytes === null ? '?' : formatBytes(usage.memoryBytes)) : '')],

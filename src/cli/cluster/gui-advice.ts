@@ -14,7 +14,7 @@ interface Access {
 export function withGuiAdvice(status: Status, { passwordFile, caFile, host = LOCALHOST }: Access): Status {
   const primary = status.nodes.find(({ line }) => line?.role === 'primary');
   if (primary === undefined) return status;
-  const url = `${caFile === null ? 'redis' : 'rediss'}://${host}:${primary.member.port}`;
+  const url = `${caFile === null ? 'redis' : 'rediss'}://${primary.member.host ?? host}:${primary.member.port}`;
   const notes = [
     `To browse the data, connect a Redis GUI to ${url}${status.isStandalone ? '' : ' in cluster mode'}.`,
     ...(passwordFile === null ? [] : [`The password is set in ${passwordFile}.`]),

@@ -12,6 +12,7 @@ import { sentinelsOf, serversOf } from '../../tools/sentinel/local.js';
 import { COMPAT_OPTION } from '../common-options.js';
 import type { DeploymentOptions } from '../deployment/options.js';
 import { localRestOf } from './local-rest.js';
+import { beforeMoves, hostSettings } from '../../tools/up/moved-nodes.js';
 
 type OptionName = Exclude<keyof DeploymentOptions & string, 'args'>;
 
@@ -68,9 +69,12 @@ export function unmetOptions(
 ): { name: OptionName; change: Change }[] {
   const description = dir.describe();
   if (description === null) return [];
-  const configs = serversOf(description).map((member) => dir.configOf(member) ?? '');
+  // A node that `sextet node restart` has moved still has the address options of its start.
+  const configs = serversOf(description).map((member) =>
+    withSettings(dir.configOf(member) ?? '', hostSettings(member.host, undefined)),
+  );
   const restPort = localRestOf(dir)?.port ?? null;
-  const running = { ...description, configs, restPort, password: dir.loginOf(description).password ?? '' };
+  const running = { ...beforeMoves(description), configs, restPort, password: dir.loginOf(description).password ?? '' };
   const unmet = (Object.keys(RULES) as OptionName[]).flatMap((name) => {
     const [rule, value] = [RULES[name] as Rule<unknown>, options[name]];
     const isUnset = value === null || value === false || (Array.isArray(value) && value.length === 0);

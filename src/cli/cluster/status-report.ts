@@ -2,13 +2,17 @@
 import { stateOf, type Survey } from '../../tools/admin/survey.js';
 import { SLOT_COUNT } from '../../tools/plan.js';
 import { LOCALHOST } from '../../deploy/ports.js';
-import { firstFew } from '../../tools/user-error.js';
+import { firstFew, orNull } from '../../tools/user-error.js';
 import type { LocalProxy } from '../proxy/local.js';
 import { type SentinelRow, sentinelTable } from '../sentinel/status.js';
 import type { Terminal } from '../terminal.js';
 import { clusterTable, isLocalNode, nameOf, type NodeRow } from './cluster-table.js';
 import { describeRest, type RestStatus } from './local-rest.js';
 import { describeInForce, describeUnapplied, type Drift } from '../deployment/drift.js';
+import { formatAddress } from '../../client/address.js';
+import type { ClusterDirectory } from '../../tools/up/cluster-directory.js';
+import { addressOfMember, beforeMove, hasMoved } from '../../tools/up/moved-nodes.js';
+import { profileOf } from '../../tools/up/own-like.js';
 
 export interface Status {
   /** The data directory or the address that was queried. */
@@ -45,6 +49,21 @@ export function withDrift(status: Status, drift: Drift, upCommand: string): Stat
   if (unapplied === null || status.state === 'down') return { ...status, ...notes, drift };
   const problems = [`${unapplied}. Run "${upCommand}" to apply that.`, ...status.problems];
   return { ...status, ...notes, drift, state: 'degraded', problems };
+}
+
+/** Adds what `sextet node restart` has changed: the addresses that nodes have left, and profiles that differ. */
+export function withNodeChanges(status: Status, dir: ClusterDirectory): Status {
+  const configs = status.nodes.map((node) => (isLocalNode(node) ? orNull(() => dir.configOf(node.member)) : null));
+  const profiles = configs.map((config) => (config === null ? null : profileOf(config)));
+  const areMixed = new Set(profiles.flatMap((profile) => (profile ? JSON.stringify(profile) : []))).size > 1;
+  const nodes = status.nodes.map((node, i) => (areMixed && profiles[i] ? { ...node, profile: profiles[i] } : node));
+  const moves = nodes
+    .filter(({ member }) => hasMoved(member))
+    .map(({ member }) => {
+      const home = formatAddress(addressOfMember(beforeMove(member)));
+      return `${member.name} has moved from ${home}, and returns there after "down" and "up".`;
+    });
+  return { ...status, nodes, ...(moves.length > 0 && { notes: [...(status.notes ?? []), ...moves] }) };
 }
 
 export function statusOf(dir: string, survey: Survey): Status {
@@ -115,7 +134,7 @@ export function statusJson(
     ...(sentinels && { sentinels }),
     ...(proxy && { proxy }),
     ...(rest && { rest }),
-    nodes: nodes.map(({ member, host = LOCALHOST, pid, line, usage, hasLeft, isPaused }) => ({
+    nodes: nodes.map(({ member, host = LOCALHOST, pid, line, usage, hasLeft, isPaused, profile }) => ({
       name: member.name,
       host,
       port: member.port,
@@ -123,6 +142,8 @@ export function statusJson(
       running: hasLeft || isRemoved ? pid !== null : line !== null,
       ...(hasLeft && { inCluster: false }),
       ...(isPaused && { paused: true }),
+      ...(hasMoved(member) && { movedFrom: addressOfMember(beforeMove(member)) }),
+      ...profile,
       id: line?.id ?? null,
       role: line?.role ?? null,
       primary: line?.primaryId ? nameOf(line.primaryId, nodes) : null,

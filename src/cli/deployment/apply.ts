@@ -5,7 +5,6 @@
  *
  * The checks change nothing. If the start fails all the same, `resume` brings back the nodes as they were.
  */
-import { existsSync, rmSync } from 'node:fs';
 import { fieldOf } from '../../client/info.js';
 import { withBusPorts } from '../../deploy/ports.js';
 import { type Setting, settingsIn, valueIn, withSettings } from '../../deploy/redis-conf.js';
@@ -19,9 +18,8 @@ import { describeKilled } from '../../tools/running/stop.js';
 import { sentinelsOf, serversOf } from '../../tools/sentinel/local.js';
 import { startStopped } from '../../tools/admin/local-members.js';
 import { startCluster } from '../../tools/up/cluster.js';
-import type { ClusterDirectory } from '../../tools/up/cluster-directory.js';
+import type { ClusterDirectory, Member } from '../../tools/up/cluster-directory.js';
 import { describeTakenPort } from '../../tools/up/port-owner.js';
-import { NodeFiles } from '../../tools/up/recovery/node-files.js';
 import { objectionTo } from '../../tools/up/trial.js';
 import { userSettingsOf } from '../../tools/up/user-settings.js';
 import { UserError } from '../../tools/user-error.js';
@@ -36,6 +34,9 @@ import { reshape } from './reshape.js';
 import { setPaused } from '../../tools/running/processes.js';
 import { NoRoom } from '../../tools/admin/room.js';
 import { serviceIn } from './like.js';
+import { saveOnShutdown, saveSettings } from '../../tools/running/carry-over.js';
+import { beforeMove } from '../../tools/up/moved-nodes.js';
+import { settingsFor } from '../../tools/up/own-like.js';
 
 /** A foreground `sextet up` gives up a directory when its nodes have stopped. */
 const CLAIM_POLLING = { everyMs: 20, atMostMs: 10_000 };
@@ -63,9 +64,9 @@ export function hasRunningNodes(dir: ClusterDirectory): Promise<boolean> {
   return withNodes(dir, (nodes) => nodes.some(isRunning));
 }
 
-function portsIn(dir: ClusterDirectory): number[] {
+function membersIn(dir: ClusterDirectory): Member[] {
   const { members = [] } = dir.describe() ?? {};
-  return [...serversOf({ members }), ...sentinelsOf({ members })].map(({ port }) => port);
+  return [...serversOf({ members }), ...sentinelsOf({ members })];
 }
 
 /** True if running nodes have other settings or ports than the job. */
@@ -74,7 +75,8 @@ export function mustRestart({ edits, options, dir }: Job): boolean {
   // A flag may have set the value that the table now has.
   const isNew = (key: string): boolean =>
     edits.entries[key] === undefined || edits.before.flags[key] !== edits.entries[key];
-  const hasOtherPorts = options.namedPorts.length > 0 && String(options.namedPorts) !== String(portsIn(dir));
+  const ports = membersIn(dir).map((member) => beforeMove(member).port);
+  const hasOtherPorts = options.namedPorts.length > 0 && String(options.namedPorts) !== String(ports);
   const changesPorts = edits.hasNewShape || edits.keys.some((key) => overlap(key, 'port'));
   const hasSettings =
     edits.directives.length > 0 || edits.hasNewUsers || edits.keys.some((key) => needsRestart(key) && isNew(key));
@@ -97,7 +99,8 @@ export async function checkEdits(job: Job, all: readonly Job[], root: string): P
   const refused =
     job.edits?.directives.length || job.edits?.keys.includes('conf') ? refusedDirective(lines, compat) : null;
   if (refused !== null) refuse(`${refused.name}: ${refused.reason}`);
-  const ownPorts = all.filter(hasEdits).flatMap((other) => withBusPorts(portsIn(other.dir), true));
+  const edited = all.filter(hasEdits).flatMap((other) => membersIn(other.dir).map(({ port }) => port));
+  const ownPorts = withBusPorts(edited, true);
   const wanted =
     job.edits?.hasNewShape && options.namedPorts.length > 0 ? job.edits.spec.namedPorts : options.namedPorts;
   for (const port of withBusPorts(wanted, options.kind === 'cluster'))
@@ -107,7 +110,8 @@ export async function checkEdits(job: Job, all: readonly Job[], root: string): P
     for (const member of serversOf(dir.describe()!)) {
       const connection = nodes.find((node) => node.member.name === member.name)?.connection ?? null;
       if (connection && fieldOf(await connection.text('INFO', 'replication'), 'role') === 'slave') continue;
-      const objection = await objectionTo(settings, dir, member, connection, serverCommand(root, process.env));
+      const own = job.layout.replacesLikes ? settings : settingsFor(member, settings);
+      const objection = await objectionTo(own, dir, member, connection, serverCommand(root, process.env));
       if (objection === null) continue;
       const advice = `Undo the edit, or delete the data with "sextet down --delete ${job.name}"`;
       refuse(`With its data and the new settings, ${member.name} fails: ${objection.replace(/\.$/, '')}.\n${advice}`);
@@ -164,30 +168,11 @@ export async function stopForRestart(job: Job, terminal: Terminal): Promise<void
   await withNodes(job.dir, async (nodes) => {
     for (const { member, connection } of nodes) {
       if (connection === null || member.isSentinel) continue;
-      const info = await connection.text('INFO', 'everything');
-      if (/^cmdstat_(config\|set|acl\|(set|del)user):calls=[1-9]/m.test(info))
-        await connection.ask('CONFIG', 'REWRITE');
-      // Only a node with a save point saves when it shuts down.
-      if (fieldOf(info, 'aof_enabled') === '0') await connection.call('CONFIG', 'SET', 'save', '86400 1');
+      await saveSettings(connection);
+      await saveOnShutdown(connection);
     }
   });
   await stop(job, terminal);
-}
-
-/**
- * Returns a function that deletes the snapshots which have only carried the keys through a check or a restart. For
- * nodes without persistence, a later start would otherwise bring old keys back.
- */
-export function snapshotCleanupFor(dir: ClusterDirectory): () => void {
-  const filesOf = (): NodeFiles[] => serversOf(dir.describe() ?? { members: [] }).map((one) => new NodeFiles(dir, one));
-  const own = filesOf()
-    .filter(({ dumpPath }) => existsSync(dumpPath))
-    .map(({ dumpPath }) => dumpPath);
-  return () => {
-    for (const { member, wantsAof, dumpPath } of filesOf())
-      if (!wantsAof && valueIn(dir.configOf(member) ?? '', 'save') === '' && !own.includes(dumpPath))
-        rmSync(dumpPath, { force: true });
-  };
 }
 
 async function stop(job: Job, terminal: Terminal): Promise<void> {
@@ -214,6 +199,7 @@ export async function resume(
       ...shape,
       port,
       settings,
+      replacesLikes: layout.replacesLikes === true && settings.length > 0,
       keepsConf: true,
       server: serverCommand(root, process.env),
     };

@@ -31,13 +31,14 @@ import { specIn } from './layout.js';
 import { serviceIn } from './like.js';
 import type { Deployment } from './selection.js';
 import { DEFAULT_DIR } from '../common-options.js';
+import { beforeMoves } from '../../tools/up/moved-nodes.js';
 
 /** A deployment on its way through `up`. */
 export interface Job {
   readonly name: string | null;
   readonly options: DeploymentSpec<UpOptions> & Removal;
   readonly dir: ClusterDirectory;
-  readonly layout: Layout & Pick<StartOptions, 'avoidPorts' | 'optionsFromFile'>;
+  readonly layout: Layout & Pick<StartOptions, 'avoidPorts' | 'optionsFromFile' | 'replacesLikes'>;
   /** Null without sextet.toml, and for a new directory. */
   readonly edits: Edits | null;
   /** The record for cluster.json after this start. */
@@ -84,7 +85,17 @@ export function jobOf(
   const mode = { standalone: options.kind !== 'cluster', hasSentinels: options.kind === 'sentinel' };
   const fromFile = optionsFromFile.includes('--port') ? [...optionsFromFile, '--ports'] : optionsFromFile;
   const layout = { ...options.shape, ...mode, avoidPorts: [...otherPorts, ...defaults], optionsFromFile: fromFile };
-  return { name, options, dir, layout, edits, applied };
+  return { name, options, dir, layout: { ...layout, replacesLikes: setsLike(deployment, edits) }, edits, applied };
+}
+
+/** True if a flag or an edit sets the profile or the modules. An unchanged table leaves a node its own `like`. */
+function setsLike({ options, source }: Deployment<UpOptions>, edits: Edits | null): boolean {
+  const given = [
+    ...(['like', 'compat', 'modules'] as const).filter((key) => options[key] !== null),
+    ...options.settings.map(([name]) => `config ${name}`),
+  ];
+  const edited = [...(edits?.keys ?? []), ...(edits?.directives ?? []).map((name) => `config ${name}`)];
+  return [...(source ? Object.keys(entriesOf(source.flags)) : given), ...edited].some((key) => overlap(key, 'like'));
 }
 
 function withTable(
@@ -111,7 +122,7 @@ function withTable(
     return { given, edits, applied };
   const hasOwnPorts = source.flags.has('--port') || source.flags.has('--ports');
   const isStated = (edits.spec.port ?? edits.spec.ports) !== null;
-  const { port, ports } = hasOwnPorts || !isStated ? given : tablePorts(description, edits.spec, isMoving);
+  const { port, ports } = hasOwnPorts || !isStated ? given : tablePorts(beforeMoves(description), edits.spec, isMoving);
   return { given: { ...given, port: port === 0 && keepsFreePorts ? null : port, ports }, edits, applied };
 }
 

@@ -5,13 +5,13 @@ import { totalKeys } from '../../tools/net/databases.js';
 import { type Location, withDeployment } from '../../tools/net/deployment.js';
 import { EMPTY_WRITE, primariesOf, replicasOf } from '../../tools/admin/operations.js';
 import { withSurvey } from '../../tools/admin/survey.js';
-import { LOCALHOST } from '../../deploy/ports.js';
 import type { ClusterDirectory, SeedRecord } from '../../tools/up/cluster-directory.js';
 import { counted, UserError } from '../../tools/user-error.js';
 import { Meter } from '../copy/output.js';
 import type { Terminal } from '../terminal.js';
 import { type Job, labelOf } from './job.js';
 import { settingsIn } from '../../deploy/redis-conf.js';
+import { addressOfMember } from '../../tools/up/moved-nodes.js';
 
 const REPLICA_TIMEOUT_MS = 10_000;
 
@@ -78,6 +78,6 @@ async function locationOf(dir: ClusterDirectory): Promise<Location> {
   const description = dir.describe()!;
   const primaries = await withSurvey({ dir, description }, primariesOf);
   if (primaries.length === 0) throw new UserError(`No primary is running in ${dir.displayPath}`);
-  const addresses = primaries.map(({ member }) => ({ host: LOCALHOST, port: member.port }));
+  const addresses = primaries.map(({ member }) => addressOfMember(member));
   return { addresses, credentials: { user: null, ...dir.loginOf(description) }, sentinel: null };
 }

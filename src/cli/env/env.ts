@@ -8,7 +8,7 @@ import { type Published, serverUrlOf } from '../../embed/environment.js';
 import { primariesOf } from '../../tools/admin/operations.js';
 import { withSurvey } from '../../tools/admin/survey.js';
 import { PRIMARY_NAME, sentinelsOf, serversOf } from '../../tools/sentinel/local.js';
-import { ClusterDirectory } from '../../tools/up/cluster-directory.js';
+import { ClusterDirectory, type Member } from '../../tools/up/cluster-directory.js';
 import { UserError } from '../../tools/user-error.js';
 import { localRestOf } from '../cluster/local-rest.js';
 import { currentShell, formatCommand } from '../cluster/shell-command.js';
@@ -122,13 +122,13 @@ async function readDeployment(dir: ClusterDirectory, root: string): Promise<Runn
     throw new UserError(`No primary is running in ${dir.displayPath}. Run "${up}".`);
   }
   const { password, tlsFiles } = dir.accessOf(description);
-  const host = dir.clientHost;
-  const addressOf = ({ port }: { readonly port: number }) => ({ host, port });
-  const serverOn = (port: number) => {
-    const server = { host, port, password: password ?? undefined };
+  const { clientHost } = dir;
+  const addressOf = ({ host = clientHost, port }: Pick<Member, 'host' | 'port'>) => ({ host, port });
+  const serverOn = (member: Pick<Member, 'host' | 'port'>) => {
+    const server = { ...addressOf(member), password: password ?? undefined };
     return { ...server, url: serverUrlOf(server, tlsFiles !== null) };
   };
-  const [kind, first, rest] = [kindIn(description), serverOn(primary.member.port), localRestOf(dir) ?? undefined];
+  const [kind, first, rest] = [kindIn(description), serverOn(primary.member), localRestOf(dir) ?? undefined];
   const common = { kind, caFile: tlsFiles?.cacert ?? tlsFiles?.cert ?? undefined, isService: serviceIn(dir) !== null };
   if (kind === 'standalone') return { ...common, published: { ...first, rest } };
   if (kind === 'sentinel') {
@@ -136,7 +136,7 @@ async function readDeployment(dir: ClusterDirectory, root: string): Promise<Runn
     return { ...common, published: { sentinels: addresses, addresses, primary: first, name: PRIMARY_NAME } };
   }
   const local = await localProxyOf(dir);
-  const proxy = local?.running ? serverOn(local.port) : undefined;
+  const proxy = local?.running ? serverOn({ port: local.port }) : undefined;
   const keys = { ...description.applied?.file, ...description.applied?.flags };
   // A proxy may exist only for the REST endpoint.
   const wantsProxy = description.applied ? 'proxy' in keys || 'proxy-port' in keys : rest === undefined;

@@ -5,7 +5,7 @@ import { shutDown, stopNode } from '../up/launch.js';
 import type { Progress } from '../up/manager.js';
 import { onHomePorts, withHomePorts } from '../up/home-ports.js';
 import { choosePorts, LOCALHOST } from '../../deploy/ports.js';
-import { newConfig, type Setting, sharedPartOf, valueIn } from '../../deploy/redis-conf.js';
+import { newConfig, type Setting, valueIn } from '../../deploy/redis-conf.js';
 import { discoverNodes } from '../running/discovery.js';
 import { acquireLock } from '../running/named-lock.js';
 import { PortClaims } from '../running/port-claims.js';
@@ -14,14 +14,16 @@ import { forgetReplica } from '../sentinel/forget.js';
 import { serversOf } from '../sentinel/local.js';
 import { UserError } from '../user-error.js';
 import type { LocalTarget } from './survey.js';
+import { beforeMove } from '../up/moved-nodes.js';
 
-/** Runs `work` with the current cluster.json, while no other process adds or removes nodes. */
+/** Runs `work` with the current cluster.json, while no other process adds, removes or restarts nodes. */
 export async function withMembersLocked<T>(
   dir: ClusterDirectory,
   work: (target: LocalTarget) => Promise<T>,
 ): Promise<T> {
   const lock = await acquireLock(`members ${dir.path}`, (caller) => caller.end());
-  if (lock === null) throw new UserError(`Another command is adding or removing a node in ${dir.displayPath}`);
+  if (lock === null)
+    throw new UserError(`Another command is adding, removing or restarting a node in ${dir.displayPath}`);
   try {
     const description = dir.describe();
     if (description === null) throw new UserError(`No cluster found in ${dir.displayPath}`);
@@ -44,18 +46,26 @@ export async function addMember(
   adviceFor: (member: Member) => string,
 ): Promise<Member> {
   const { members, standalone = false } = description;
+  if (standalone && primary?.host)
+    throw new UserError(
+      `A replica could not follow ${primary.name} back from ${primary.host}. Run "sextet node restart --host ${LOCALHOST}" first`,
+    );
   const claims = new PortClaims();
   try {
+    const take = async (wanted: readonly number[]) =>
+      members.some(({ port }) => wanted.includes(port)) ? wanted : claims.take(wanted, !standalone);
     const portAfter = async (others: readonly Member[]): Promise<number> => {
       const from = Math.max(...others.map(({ port }) => port)) + 1;
-      return (await choosePorts(from, 1, (wanted) => claims.take(wanted, !standalone), !standalone)).ports[0] ?? 0;
+      return (await choosePorts(from, 1, take, !standalone)).ports[0] ?? 0;
     };
-    const member = { name: unusedName(dir, members), port: await portAfter(members), isAdded: true };
+    const [unmoved, model] = [members.map(beforeMove), dir.modelOf(description)];
+    const like = model?.like && { like: model.like };
+    const member = { name: unusedName(dir, members), port: await portAfter(unmoved), isAdded: true, ...like };
     const homes = [...onHomePorts(description).members];
-    if (homes[0]?.port !== members[0]?.port) homes.push({ ...member, port: await portAfter(homes) });
-    const template = dir.configOf(members[0] ?? member) ?? newConfig(member.port, [], standalone);
+    if (homes[0]?.port !== unmoved[0]?.port) homes.push({ ...member, port: await portAfter(homes) });
+    const template = model ? dir.templateOf(model) : newConfig(member.port, [], standalone);
     const role: Setting[] = standalone && primary ? [['replicaof', `${LOCALHOST} ${primary.port}`]] : [];
-    const undoConfig = dir.writeConfig(member, sharedPartOf(template), [...role, ...nextMetricsPort(dir, members)]);
+    const undoConfig = dir.writeConfig(member, template, [...role, ...nextMetricsPort(dir, members)]);
     const undoRecord = dir.record(withHomePorts(withMembers(description, [...members, member]), homes));
     try {
       progress.step(`starting ${member.name}`);
@@ -108,7 +118,7 @@ export async function removeMember({ dir, description }: LocalTarget, member: Me
   const others = description.members.filter(({ name }) => name !== member.name);
   const remaining = withMembers(description, others);
   dir.record(remaining);
-  if (node?.pid) await stopNode({ pid: node.pid, port: member.port }, login);
+  if (node?.pid) await stopNode({ ...member, pid: node.pid }, login);
   else if (node?.connection) await shutDown(node.connection);
   node?.connection?.close();
   dir.removeDirOf(member);

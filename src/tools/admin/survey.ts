@@ -185,7 +185,7 @@ async function contactMembers({ dir, description }: LocalTarget): Promise<Contac
               failure: failure ?? `${member.name} on port ${member.port} is not responding`,
             }
           : { connection, info, failure: null };
-      return { member, pid, host: LOCALHOST, id: dir.nodeIdOf(member), ...state };
+      return { member, pid, host: member.host ?? LOCALHOST, id: dir.nodeIdOf(member), ...state };
     }),
   );
 }

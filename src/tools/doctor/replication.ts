@@ -175,9 +175,11 @@ export const sameHost: Rule = (report) => {
     host: (addressedLineOf(views, own.id) ?? own).host,
   }));
   const hosts = new Set(lines.map(({ host }) => host).filter((host) => host !== ''));
+  // Several loopback addresses are still one machine.
+  if ([...hosts].every(isLoopback)) return [];
   if (hosts.size === 1) {
     const [host = ''] = hosts;
-    const isMeantSo = isLoopback(host) || lines.length === 1;
+    const isMeantSo = lines.length === 1;
     const remedy = 'spread the nodes over at least three hosts, so that a majority survives a host failure';
     return isMeantSo ? [] : [{ ...hint(`all nodes are on ${host}, a single point of failure`, remedy), at: [] }];
   }

@@ -13,12 +13,12 @@ import { Connection, type Login } from '../net/connection.js';
 import type { ClusterDirectory, ClusterDescription, Member } from '../up/cluster-directory.js';
 import { describeRefusal, isAlive, killNode, refusalIn, shutDown } from '../up/launch.js';
 import type { Progress } from '../up/manager.js';
-import { LOCALHOST } from '../../deploy/ports.js';
 import { orNull, UserError } from '../user-error.js';
 import { within } from '../wait.js';
 import { isInUse, requireUnlocked } from './node-locks.js';
 import { isPaused, worksIn } from './processes.js';
 import { describeKilled, stopMember } from './stop.js';
+import { addressOfMember } from '../up/moved-nodes.js';
 
 /** The state of a node as seen from another process. */
 export interface DiscoveredNode {
@@ -138,7 +138,7 @@ async function openOwn(dir: ClusterDirectory, member: Member, login: Login | nul
     replies = await Promise.all([id && opened.text('CLUSTER', 'MYID'), opened.text('INFO', 'server')]);
   };
   const options = { connectTimeoutMs: REPLY_TIMEOUT_MS, prepare };
-  const connection = await Connection.open({ host: LOCALHOST, port: member.port }, login, options).catch(asRefused);
+  const connection = await Connection.open(addressOfMember(member), login, options).catch(asRefused);
   if (!(connection instanceof Connection)) return connection;
   const [reportedId, server] = replies;
   const pid = Number(fieldOf(server, 'process_id'));

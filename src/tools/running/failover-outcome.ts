@@ -8,10 +8,10 @@
 import type { NodeLine } from '../../client/cluster-nodes.js';
 import { Connection, type Login } from '../net/connection.js';
 import type { Member } from '../up/cluster-directory.js';
-import { LOCALHOST } from '../../deploy/ports.js';
 import { formatRanges } from '../plan.js';
 import { parseView, type View } from '../topology.js';
 import { until } from '../wait.js';
+import { addressOfMember } from '../up/moved-nodes.js';
 
 export type FailoverOutcome =
   | { readonly kind: 'was-replica'; readonly primary: Member | null }
@@ -71,9 +71,9 @@ function owns({ slots }: NodeLine, slot: number): boolean {
 
 /** Returns the parsed CLUSTER NODES output of the first node that responds. */
 async function viewOf(members: readonly Member[], login: Login | null): Promise<View | null> {
-  for (const { port } of members) {
+  for (const member of members) {
     const options = { silenceMs: REPLY_TIMEOUT_MS, connectTimeoutMs: REPLY_TIMEOUT_MS };
-    const connection = await Connection.open({ host: LOCALHOST, port }, login, options).catch(() => null);
+    const connection = await Connection.open(addressOfMember(member), login, options).catch(() => null);
     const text = await connection?.text('CLUSTER', 'NODES').catch(() => null);
     connection?.close();
     if (text) return parseView(text);

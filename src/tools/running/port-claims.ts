@@ -5,7 +5,7 @@
  *
  * Without the locks, two concurrent launchers could both find the same port free.
  */
-import type { Socket } from 'node:net';
+import { createServer, type Socket } from 'node:net';
 import { isPortFree } from '../../server/net/port-probe.js';
 import { type NamedLock, acquireLock, connectToHolder } from './named-lock.js';
 import { takenOf, withBusPorts } from '../../deploy/ports.js';
@@ -32,6 +32,15 @@ export class PortClaims {
   drop(): void {
     for (const one of this.locks.splice(0)) one.drop();
   }
+}
+
+/** True if a node can listen on a port. One with a `host` of its own does not need that port on 127.0.0.1. */
+export function isFreeFor({ host }: { readonly host?: string }, port: number): Promise<boolean> {
+  if (host === undefined) return isPortFree(port);
+  return new Promise((resolve) => {
+    const server = createServer().once('error', () => resolve(false));
+    server.listen({ host, port, exclusive: true }, () => server.close(() => resolve(true)));
+  });
 }
 
 /**

@@ -59,7 +59,7 @@ export async function stopMember(
   const movedHome = dir.hasDirOf(member) ? null : workingDirectoryOf(pid);
   const home = movedHome ?? dir.dataDirOf(member);
   const watch = new ShutdownWatch(tempFilesIn(home, pid).bytes, runningMs());
-  while (!(await requestStop({ pid, port: member.port }, login))) {
+  while (!(await requestStop({ ...member, pid }, login))) {
     const { bytes, isFinalSave } = tempFilesIn(home, pid);
     const state = watch.judge(bytes, isFinalSave, runningMs());
     if (state === 'stuck') return false;

@@ -60,12 +60,20 @@ import { LOCALHOST } from '../../deploy/ports.js';
 import { orNull, UserError, withFile } from '../user-error.js';
 import { type ConfRecord, userLinesOf } from './user-settings.js';
 import type { Shape } from '../../deploy/spec.js';
+import { hostSettings } from './moved-nodes.js';
+import { likeSettings, settingsFor } from './own-like.js';
 
 export interface Member {
   readonly name: string;
   readonly port: number;
   /** Set if another deployment has named the usual port of the cluster bus. */
   readonly busPort?: number;
+  /** Set while the node is on a loopback address other than 127.0.0.1. */
+  readonly host?: string;
+  /** The ports that the node had before `sextet node restart` moved it (moved-nodes.ts). */
+  readonly movedFrom?: { readonly port: number; readonly busPort?: number };
+  /** The image that `sextet node restart` has given this node (own-like.ts). */
+  readonly like?: string;
   /** True if `sextet add-node` created the node. `up` then leaves its role alone, even if it has no slots. */
   readonly isAdded?: boolean;
   readonly isSentinel?: boolean;
@@ -287,9 +295,10 @@ export class ClusterDirectory {
     firstSettings: readonly Setting[] = [],
   ): Promise<void> {
     const previous = this.describe();
-    const survivor = serversOf(description).find((member) => this.hasConfig(member));
+    const survivor = this.modelOf(description);
+    const formerOf = ({ name }: Member) => previous?.members.find((member) => member.name === name);
     const primary = configuredPrimaryOf(previous, description, this);
-    const template = survivor ? sharedPartOf(this.configOf(survivor) ?? '') : '';
+    const template = survivor ? this.templateOf(formerOf(survivor) ?? survivor) : '';
     const survivorPort = Number(valueIn(template, 'metrics-port'));
     const inheritedPort = survivor && survivorPort > 0 ? survivorPort - description.members.indexOf(survivor) : null;
     const durability = !survivor && this.isDurable ? Object.entries(QUORUM_DIRECTIVES) : [];
@@ -302,22 +311,16 @@ export class ClusterDirectory {
         const own = sentinelConfig(member, existing, previous, description, given, primary);
         return this.configFile(member, own.config, [...metrics, ...own.settings]);
       }
-      const before = existing ?? (template || newConfig(member.port, durability, description.standalone));
+      const source = existing ?? (template || newConfig(member.port, durability, description.standalone));
+      const before = withMemberSettings(source, existing === null ? undefined : formerOf(member), member);
       const role = description.standalone ? replicaofFor(member, existing, previous, description, primary) : [];
-      const hadBusPort = previous?.members.some(({ name, busPort }) => name === member.name && busPort);
-      const bus: Setting[] = member.busPort
-        ? [['cluster-port', String(member.busPort)]]
-        : hadBusPort
-          ? [defaultOf('cluster-port')]
-          : [];
       // These files come first, because a node with a redis.conf counts as complete.
       if (survivor && existing === null) this.copyFiles(survivor, member, valuesIn(before, 'aclfile'));
       return this.configFile(member, before, [
         ...role,
-        ...bus,
         ...metrics,
         ...(i === 0 ? firstSettings : []),
-        ...settings,
+        ...settingsFor(member, settings),
       ]);
     });
     await changeTogether(this.path, [
@@ -325,6 +328,33 @@ export class ClusterDirectory {
       this.descriptionFile(description),
       ...this.gitIgnoreFiles(description),
     ]);
+  }
+
+  /** Returns the server whose redis.conf a new node inherits: the first one, unless it has a `like` of its own. */
+  modelOf(description: ClusterDescription): Member | undefined {
+    const servers = serversOf(description).filter((member) => this.hasConfig(member));
+    return servers.find(({ like }) => like === undefined) ?? servers[0];
+  }
+
+  /** Returns the part of a member's redis.conf that a new node inherits. */
+  templateOf(member: Member): string {
+    const shared = sharedPartOf(this.configOf(member) ?? '');
+    return member.host ? withSettings(shared, hostSettings(member.host, undefined)) : shared;
+  }
+
+  /** Gives a stopped node another address or other settings. `config` is its redis.conf. */
+  replaceMember(member: Member, config: string, settings: readonly Setting[]): Promise<void> {
+    const former = this.describe()?.members.find(({ name }) => name === member.name);
+    return this.restoreMember(member, withSettings(withMemberSettings(config, former, member), settings));
+  }
+
+  /** Writes a member's entry in cluster.json together with its redis.conf. */
+  async restoreMember(member: Member, config: string): Promise<void> {
+    const description = this.describe();
+    if (description === null) throw new UserError(`No cluster found in ${this.displayPath}`);
+    const members = description.members.map((one) => (one.name === member.name ? member : one));
+    const files = [this.configFile(member, config, []), this.descriptionFile({ ...description, members })];
+    await changeTogether(this.path, files);
   }
 
   /** Names our files if there are others, because `--dir .` must not hide a project. */
@@ -547,6 +577,17 @@ export class ClusterDirectory {
   }
 }
 
+/** Adds the directives for a member's fields to a redis.conf that was written for `former`, or for no node. */
+function withMemberSettings(config: string, former: Member | undefined, member: Member): string {
+  const bus: Setting[] = member.busPort
+    ? [['cluster-port', String(member.busPort)]]
+    : former?.busPort
+      ? [defaultOf('cluster-port')]
+      : [];
+  const like = former ? [] : likeSettings(member.like, config);
+  return withSettings(config, [...bus, ...hostSettings(former?.host, member.host), ...like]);
+}
+
 function readText(path: string): string {
   return withFile(path, () => configText(readFileSync(path)));
 }
@@ -575,7 +616,8 @@ function isApplied(applied: Partial<Applied> | null): boolean {
 function isMember(value: unknown): value is Member {
   if (typeof value !== 'object' || value === null) return false;
   if (!('name' in value) || typeof value.name !== 'string' || !/^[\w-]+$/.test(value.name)) return false;
-  return 'port' in value && Number.isInteger(value.port);
+  const { port, host = '', like = '', movedFrom = { port } } = value as Partial<Member>;
+  return [port, movedFrom?.port].every(Number.isInteger) && typeof host === 'string' && typeof like === 'string';
 }
 
 function isRunning(value: unknown): value is RunningState {

@@ -6,7 +6,6 @@
  * Other processes find a running cluster through `running/discovery.ts`.
  */
 import { LOG_TAIL_LINES, type ServerCommand } from '../../deploy/spawn.js';
-import { isPortFree } from '../../server/net/port-probe.js';
 import type { Login } from '../net/connection.js';
 import type { ClusterDirectory, ClusterDescription, Member } from './cluster-directory.js';
 import { StartupError, type NodeProcess, PortInUseError, whenReady } from './launch.js';
@@ -22,7 +21,7 @@ import { endPendingStart } from './recovery/pending-start.js';
 import { regroupNodes } from './recovery/regroup.js';
 import { ChildNodes } from '../running/child-nodes.js';
 import { requireUnlocked } from '../running/node-locks.js';
-import { PortClaims } from '../running/port-claims.js';
+import { isFreeFor, PortClaims } from '../running/port-claims.js';
 import { openRunning, pausedNodes } from '../running/discovery.js';
 import { serversOf, whenMonitoring } from '../sentinel/local.js';
 import { whenReplicating } from './standalone.js';
@@ -31,6 +30,7 @@ import type { Topology } from '../topology.js';
 import { counted, orNull, UserError } from '../user-error.js';
 import { type Origins, type UserSettings, userSettingsOf, withOrigin } from './user-settings.js';
 import { until } from '../wait.js';
+import { LIKE_DIRECTIVES, withoutOwnLike } from './own-like.js';
 
 export interface StartOptions extends Layout, PortOptions, UserSettings {
   /** Further fields for cluster.json. */
@@ -41,6 +41,8 @@ export interface StartOptions extends Layout, PortOptions, UserSettings {
   readonly tls?: boolean;
   /** The `metrics-port` of the first node. The other nodes get the following ports. */
   readonly metricsPort?: number | null;
+  /** Also gives the deployment's profile and modules to the nodes that have their own. */
+  readonly replacesLikes?: boolean;
   readonly server: ServerCommand;
 }
 
@@ -120,6 +122,8 @@ async function tryStartCluster(
     let description = await reservePorts(dir, options, options, refused, claims, progress);
     const { conf: _, ...rest } = description;
     description = { ...rest, ...(user.record && { conf: user.record }), ...options.record };
+    if (options.replacesLikes || user.edited.some((name) => LIKE_DIRECTIVES.includes(name)))
+      description = { ...description, members: description.members.map(withoutOwnLike) };
     if (refused.length === 0) for (const text of user.notes) progress.note(text);
     undo = dir.checkpoint(description.members);
     const settings = [...(await prepareTls(dir, previous, options, user.settings, progress)), ...user.settings];
@@ -250,7 +254,8 @@ async function restartNodes(
   const due = missing.filter(({ name }) => only?.includes(name) ?? true);
   for (const member of due) {
     const { name, port } = member;
-    const [taken] = await takenOf(description.standalone ? [port] : [port, busPortOf(member)], isPortFree, false);
+    const ports = description.standalone ? [port] : [port, busPortOf(member)];
+    const [taken] = await takenOf(ports, (one) => isFreeFor(member, one), false);
     if (taken === undefined) continue;
     throw new UserError(`Cannot restart ${name}: port ${taken} is in use by ${await describePortOwner(taken)}`);
   }

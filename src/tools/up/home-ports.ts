@@ -3,16 +3,17 @@
  * it in use takes another port for one run only. cluster.json lists the home ports during such a run.
  */
 import type { ClusterDescription, ClusterDirectory, Member } from './cluster-directory.js';
+import { beforeMoves } from './moved-nodes.js';
 
 /** Returns the description with every member on its home port. */
 export function onHomePorts(description: ClusterDescription): ClusterDescription {
-  const { members, homePorts } = description;
+  const { members, homePorts } = beforeMoves(description);
   return { ...description, members: members.map((one) => ({ ...one, port: homePorts?.[one.name] ?? one.port })) };
 }
 
 /** Records the ports in `homes` for the members that run on other ports. All other members keep the ports they have. */
 export function withHomePorts(description: ClusterDescription, homes: readonly Member[]): ClusterDescription {
-  return description.members.reduce((result, { name, port }) => {
+  return beforeMoves(description).members.reduce((result, { name, port }) => {
     const home = homes.find((one) => one.name === name)?.port;
     return withHomePort(result, name, home === port ? undefined : home);
   }, description);

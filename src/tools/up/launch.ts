@@ -6,7 +6,7 @@ import { NODE_VARIABLE } from '../../server/start/launcher-protocol.js';
 import { Connection, type Login } from '../net/connection.js';
 import { type ClusterDirectory, isCode, type Member } from './cluster-directory.js';
 import { NoReply, socketErrorOf } from '../net/errors.js';
-import { busPortOf, LOCALHOST } from '../../deploy/ports.js';
+import { busPortOf } from '../../deploy/ports.js';
 import { processInfo } from '../running/processes.js';
 import { type Reply, ReplyError } from '../../resp/reply-parser.js';
 import { UserError } from '../user-error.js';
@@ -18,6 +18,7 @@ import {
   type ServerProcess,
   spawnServer,
 } from '../../deploy/spawn.js';
+import { addressOfMember } from './moved-nodes.js';
 
 export interface NodeProcess extends ServerProcess {
   readonly member: Member;
@@ -90,7 +91,7 @@ async function openIfListening(node: NodeProcess, login: Login | null): Promise<
     const prepare = async (opened: Connection): Promise<void> => {
       replies = await Promise.all([opened.ask('PING'), opened.ask('INFO', 'server')]);
     };
-    const connection = await Connection.open({ host: LOCALHOST, port: member.port }, login, { prepare });
+    const connection = await Connection.open(addressOfMember(member), login, { prepare });
     const [reply, server] = replies;
     const isReady = Buffer.isBuffer(reply); // a loading node replies with an error
     if (isReady && runsFrom(home, fieldOf(String(server), 'config_file'))) return connection;
@@ -133,8 +134,7 @@ export function describeExit(exitStatus: ExitStatus | null): string {
 }
 
 /** Identifies a running node, which another process may have started. */
-export interface StopTarget {
-  readonly port: number;
+export interface StopTarget extends Pick<Member, 'host' | 'port'> {
   readonly pid: number;
 }
 
@@ -173,7 +173,7 @@ async function askToStop(target: StopTarget, login: Login | null): Promise<void>
     sendSignal(target.pid, 'SIGTERM');
     return sendSignal(target.pid, 'SIGCONT'); // a suspended node could not save its data
   }
-  const connection = await Connection.open({ host: LOCALHOST, port: target.port }, login).catch(() => null);
+  const connection = await Connection.open(addressOfMember(target), login).catch(() => null);
   if (connection) await shutDown(connection);
 }
 

@@ -43,6 +43,7 @@ import { runningMs } from '../running-time.js';
 
 export interface ManagedNode {
   readonly name: string;
+  readonly host?: string;
   readonly port: number;
   readonly busPort?: number;
   readonly connection: Connection;
@@ -227,7 +228,7 @@ async function perform(
 
 function meet(from: ManagedNode | undefined, to: ManagedNode | undefined): Promise<unknown> {
   if (!from || !to) return Promise.resolve();
-  return from.connection.call('CLUSTER', 'MEET', LOCALHOST, to.port, busPortOf(to));
+  return from.connection.call('CLUSTER', 'MEET', to.host ?? LOCALHOST, to.port, busPortOf(to));
 }
 
 async function untilKnown(node: ManagedNode, id: string, other: ManagedNode | undefined): Promise<void> {

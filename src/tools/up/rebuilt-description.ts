@@ -22,6 +22,10 @@ export function rebuildDescription(path: string): ClusterDescription | null {
   const members = names.map((name, i): Member => {
     const [config, port] = [read(name, 'redis.conf'), ports[i] ?? firstPort + i];
     const id = /^sentinel myid (\w+)/m.exec(config)?.[1];
+    // The port from which a node has moved is lost, but its host must still return to 127.0.0.1.
+    const host = valueIn(config, 'bind') ?? '';
+    if (/^127\.(?!0\.0\.1$)[\d.]+$/.test(host) && host === valueIn(config, 'replica-announce-ip'))
+      return { name, port, host, movedFrom: { port } };
     return { name, port, ...(name.startsWith('sentinel') && { isSentinel: true }), ...(id && { id }) };
   });
   const servers = serversOf({ members });

@@ -79,9 +79,9 @@ export async function whenReplicating(nodes: readonly ManagedNode[], progress: P
   const startedAt = runningMs();
   for (;;) {
     const servers = await Promise.all(
-      nodes.map(async ({ name, port, connection }) => ({
+      nodes.map(async ({ name, host = LOCALHOST, port, connection }) => ({
         name,
-        host: LOCALHOST,
+        host,
         port,
         info: await connection.text('INFO'),
       })),

@@ -57,7 +57,7 @@ test.skipIf(isWindows).each(KINDS.slice(0, LONG ? undefined : 1))('up %s', SLOW,
 
   expect(refusal('kill node-1 node-9')).toMatch(/^1 .*No node matches "node-9". Choose from node-1, /);
   expect(refusal('kill')).toMatch(/^2 .*name the node/);
-  expect(refusal('restart node-1')).toMatch(/^2 .*must be one of stop, kill/);
+  expect(refusal('reboot node-1')).toMatch(/^2 .*must be one of stop, kill/);
   node(`kill ${second} ${third}`);
   node('pause node-1');
   expect(node('pause node-1')).toContain('is already paused');

@@ -331,6 +331,7 @@ const ROWS: readonly Row[] = [
     (w) => hosts(w, (port) => (port === 27104 ? '127.0.0.1' : `10.0.0.${port % 100}`)),
     'wrong 27104: announces the address 127.0.0.1',
   ],
+  ['loopback addresses count as one host', (w) => hosts(w, (port) => (port === 27100 ? '127.0.0.2' : '127.0.0.1'))],
   ['nodes on six hosts have no findings', (w) => hosts(w, (port) => `10.0.0.${port % 100}`)],
   [
     'hints at a cluster on a single host',

@@ -10,9 +10,10 @@ import { UserError, withFile } from '../../user-error.js';
 import type { ClusterDescription, ClusterDirectory, Member } from '../cluster-directory.js';
 import type { Progress } from '../manager.js';
 import { membershipOf } from '../membership.js';
-import { BUS_OFFSET, busPortOf, takenOf } from '../../../deploy/ports.js';
+import { BUS_OFFSET, busPortOf, LOCALHOST, takenOf } from '../../../deploy/ports.js';
 import { describeReplaced } from './describe.js';
 import { NodeFiles } from './node-files.js';
+import { beforeMove } from '../moved-nodes.js';
 
 export interface SavedView {
   readonly member: Member;
@@ -142,8 +143,8 @@ function asSeenBy(id: string, { text, epoch }: SavedView): string {
 }
 
 /**
- * Writes the new ports into each nodes.conf, and gives the nodes of a copied directory new IDs. Otherwise they would
- * contact the servers on their former ports, and the original would take them for its own nodes at a new address.
+ * Writes the new addresses into each nodes.conf, and gives the nodes of a copied directory new IDs. Otherwise they
+ * would contact the servers on their former ports, and the original would take them for its own nodes at a new address.
  */
 export async function relocateNodes(
   dir: ClusterDirectory,
@@ -161,16 +162,21 @@ export async function relocateNodes(
   const ids = new Set(views.flatMap(({ lines }) => lines.map(({ id }) => id)));
   const salt = JSON.stringify(dir.identity);
 
+  // A node that was stopped during a move has the address from before it.
+  const former = [...previous.members, ...previous.members.map(beforeMove)];
+
   const relocate = (line: string, id: string, address: string, flags: string): string => {
     const oldBusPort = Number(/@(\d+)/.exec(address)?.[1]);
-    const oldPort = previous.members.find(({ busPort }) => busPort === oldBusPort)?.port ?? oldBusPort - BUS_OFFSET;
+    const oldPort = former.find(({ busPort }) => busPort === oldBusPort)?.port ?? oldBusPort - BUS_OFFSET;
     const member = views.find(({ self }) => self.id === id)?.member;
     if (!member) return hasNewPorts && oldPorts.includes(oldPort) ? `${id} :0@0 ${flags},noaddr` : line;
-    const isOurChoice = previous.members.some(({ name, busPort }) => name === member.name && busPort);
+    const isOurChoice = former.some(({ name, busPort }) => name === member.name && busPort);
     const hasUsersPort = !isOurChoice && /^\s*cluster-(announce-bus-)?port\s/im.test(dir.configOf(member) ?? '');
     if (hasUsersPort || !(oldPort > 0)) return line;
     const moved = address.replace(new RegExp(`(?<=:|-port=)${oldPort}(?=[@,]|$)`, 'g'), String(member.port));
-    return `${id} ${moved.replace(/@\d+/, `@${busPortOf(member)}`)} ${flags}`;
+    const hasMoved = former.some(({ name, movedFrom }) => name === member.name && movedFrom);
+    const home = hasMoved ? moved.replace(/^127\.[\d.]+/, LOCALHOST) : moved;
+    return `${id} ${home.replace(/@\d+/, `@${busPortOf(member)}`)} ${flags}`;
   };
   for (const { member, text } of views) {
     const changed = text
