@@ -17,6 +17,7 @@ import { unitsOf } from './bundle-graph.mjs';
 // biome-ignore format: a table
 const PARTS = {
   program:            ['server/main.ts'],
+  faults:             ['server/faults/', 'faults/disturbed-', 'faults/node-network.ts'],
   'cluster-check':    ['embed/check/'],
   embedded:           ['embed/in-process/', 'embed/server.ts', 'embed/options.ts', 'embed/in-memory.ts'],
   'embedded-cluster': ['embed/in-process/cluster.ts', 'embed/cluster'],

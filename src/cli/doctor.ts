@@ -32,6 +32,8 @@ import { describeInForce, describeUnapplied, driftOf } from './deployment/drift.
 import { selectionOf } from './deployment/selection.js';
 import { formatAddress } from '../client/address.js';
 import { addressOfMember } from '../tools/up/moved-nodes.js';
+import { asOwn } from './admin/target.js';
+import { faultsAt, faultsIn, healCommandOf, type NamedFaults } from './fault/in-force.js';
 
 const OPTIONS = {
   ...SERVER_OPTIONS,
@@ -65,7 +67,10 @@ export async function runDoctor(options: DoctorOptions, terminal: Terminal, root
   const dir = options.args.find((arg) => !isAddress(arg)) ?? (options[GIVEN].has('dir') ? options.dir : null);
   const inShell = (_: string, name: string): string =>
     `"${dir === null ? `${terminal.program} ${name}` : formatCommand(currentShell(root), name, resolve(dir))}`;
-  const findings = found.map((one) => ({ ...one, remedy: one.remedy.replace(/"sextet ([a-z-]+)/g, inShell) }));
+  const findings = found.map((one) => ({
+    ...one,
+    remedy: one.remedy.replace(/"sextet (?!fault heal all)([a-z-]+)/g, inShell),
+  }));
   terminal.print(options.json ? JSON.stringify(findings, null, 2) : asText(findings, checked, terminal));
   return findings.some(({ rank }) => rank === 'wrong') ? 1 : 0;
 }
@@ -78,9 +83,12 @@ async function inspect(options: DoctorOptions, terminal: Terminal, root: string)
   if (others.length > 1) throw new UsageError(`expected one directory, got ${others.join(' and ')}`);
   const named = await Promise.all(servers.map((server) => withKnownSettings(server, options)));
   const chosen = named.length + others.length > 0 ? named : inherited;
-  const endpoints = await Promise.all(chosen.map(locationOf).map(inspectionEntryOf));
-  if (chosen === inherited && endpoints.length > 0) return examineEach(endpoints, terminal);
-  if (endpoints.length > 0 && others.length === 0) return examine(endpoints, terminal);
+  const locations = chosen.map((server) => (chosen === inherited ? asOwn(locationOf(server)) : locationOf(server)));
+  const endpoints = await Promise.all(locations.map(inspectionEntryOf));
+  if (endpoints.length > 0 && others.length === 0) {
+    const faults = await Promise.all(endpoints.map(({ address }) => faultsAt(address)));
+    return withFaults(await (chosen === inherited ? examineEach : examine)(endpoints, terminal), faults, root);
+  }
   const clusterDir = others[0] === undefined ? directoryOf(options) : new ClusterDirectory(others[0]);
   if (clusterDir.isDevelopment)
     return examine([...endpoints, await endpointOf(await developmentServer(clusterDir, options, root))], terminal);
@@ -92,9 +100,14 @@ async function inspect(options: DoctorOptions, terminal: Terminal, root: string)
       `No cluster found in ${clusterDir.displayPath}. Specify a directory, a port (7000) or an address (10.0.0.1:7000).`,
     );
   }
-  const { password, tls } = clusterDir.loginOf(description);
+  const { password, tls, hasService = false } = clusterDir.loginOf(description);
   const key = credentialsOf(options);
-  const credentials = { ...key, tls: key.tls ?? tls, password: (key.user ?? key.password) ? key.password : password };
+  const credentials = {
+    ...key,
+    hasService,
+    tls: key.tls ?? tls,
+    password: (key.user ?? key.password) ? key.password : password,
+  };
   const left = membersThatLeft(clusterDir, description);
   const members = description.members
     .filter((member) => !left.includes(member))
@@ -103,7 +116,8 @@ async function inspect(options: DoctorOptions, terminal: Terminal, root: string)
   for (const { connection } of nodes) connection?.close();
   if (!(await isDown(nodes, members))) {
     const { checked, findings } = withLocalAdvice(await examine([...endpoints, ...members], terminal), nodes);
-    return { checked, findings: [...driftFindings(clusterDir, options), ...findings] };
+    const all = [...driftFindings(clusterDir, options), ...findings];
+    return withFaults({ checked, findings: all }, [faultsIn(clusterDir)], root);
   }
   const finding = clusterDownFinding(clusterDir, description);
   if (endpoints.length === 0) return { checked: 0, findings: [finding] };
@@ -131,6 +145,21 @@ function withLocalAdvice({ checked, findings }: Diagnosis, nodes: readonly Disco
     return { ...finding, remedy: finding.remedy.replace(start, 'run "sextet up" to restart it') };
   };
   return { checked, findings: findings.map(advise) };
+}
+
+/** The faults may be the cause of every other problem, whose usual fix, such as removing a node, would then do harm. */
+function withFaults({ checked, findings }: Diagnosis, faults: readonly NamedFaults[], root: string): Diagnosis {
+  const injected = faults.flatMap(({ lines, dir }) =>
+    lines.map((line) => ({
+      ...wrong(`a fault is in force, ${line}`, `run "${healCommandOf(dir, root)}"`),
+      at: [],
+    })),
+  );
+  if (injected.length === 0) return { checked, findings };
+  const others = findings.map((one) =>
+    one.rank === 'wrong' ? { ...one, remedy: 'end the faults, and check again' } : one,
+  );
+  return { checked, findings: [...new Map(injected.map((one) => [one.what, one])).values(), ...others] };
 }
 
 function driftFindings({ path }: ClusterDirectory, options: DoctorOptions): Finding[] {

@@ -11,6 +11,7 @@ import { withSettings } from '../deploy/redis-conf.js';
 import { warnIfUnprotected } from './cluster/exposure-options.js';
 import { childEnvironment, runChild } from './exec/child.js';
 import { reportClusterCheck, validateClusterCheck } from './exec/cluster-check.js';
+import { CONTROL_VARIABLE, serveControl } from './exec/control.js';
 import { closeAll, startDeployments } from './exec/deployments.js';
 import { validateDevelopment, withDevServer } from './exec/development.js';
 import { exploreProgram, validateExplore } from './exec/explore.js';
@@ -30,7 +31,7 @@ export const execCommand: Subcommand<typeof EXEC_OPTIONS> = {
     'Start the deployments of sextet.toml, or else a server, a cluster, a Sentinel group or several of them. Run a ' +
     'command with REDIS_URL set, and exit with its exit code. The ports are free ones unless you name them. ' +
     'The servers accept the SEXTET command, which controls their clock and injects ' +
-    'faults. Their hints and warnings go to stderr. With --dir, use a development server instead, which keeps its ' +
+    'faults, as "sextet fault" and "sextet node" do. Their hints and warnings go to stderr. With --dir, use a development server instead, which keeps its ' +
     'data and has no SEXTET command; if REDIS_URL is already set, start nothing.',
   options: EXEC_OPTIONS,
   examples: [
@@ -64,11 +65,16 @@ async function runExec(given: ExecOptions, terminal: Terminal, root: string): Pr
   const deployments = await startDeployments(plans, terminal, root);
   const authorities = new Set(deployments.flatMap(({ tls }) => tls?.ca ?? []));
   const tlsDir = authorities.size > 0 ? mkdtempSync(join(tmpdir(), 'sextet-exec-')) : undefined;
+  const control = await serveControl(
+    deployments,
+    plans.map(({ name }) => name),
+  );
   try {
     for (const [i, plan] of plans.entries()) await checkUrl(deployments[i]!, plan, terminal);
     const caFile = tlsDir && join(tlsDir, 'ca.crt');
     if (caFile) writeFileSync(caFile, [...authorities].join('\n'));
     const variables = execVariables(deployments, plans, caFile);
+    variables[CONTROL_VARIABLE] = control.secret;
     if (hasRawBytes(variables.REDIS_PASSWORD ?? '')) {
       terminal.printError('sextet: The password is not UTF-8, so REDIS_PASSWORD is not set. REDIS_URL has its bytes.');
       variables.REDIS_PASSWORD = undefined;
@@ -82,6 +88,7 @@ async function runExec(given: ExecOptions, terminal: Terminal, root: string): Pr
     const checkCode = options.checkCluster ? reportClusterCheck(deployments[0]!, options, terminal) : 0;
     return code || checkCode;
   } finally {
+    control.close();
     if (tlsDir) rmSync(tlsDir, { recursive: true, force: true });
     await closeAll(deployments);
   }

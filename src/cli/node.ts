@@ -1,17 +1,12 @@
-/** `sextet node`: stops, kills, starts, restarts, pauses or resumes single nodes of `sextet up`. */
-import { serverCommand } from '../deploy/spawn.js';
-import { controlNodes, NODE_ACTIONS, type NodeAction } from '../tools/running/node-control.js';
-import type { Member } from '../tools/up/cluster-directory.js';
-import { UserError } from '../tools/user-error.js';
+/** `sextet node`: stops, kills, starts, restarts, pauses or resumes single nodes of `sextet up` or of `exec`. */
+import { NODE_ACTIONS } from '../tools/running/node-control.js';
 import { DIR_OPTION, NO_COLOR_OPTION, PORT_RANGE } from './common-options.js';
-import { directoryOf, localTarget } from './servers.js';
+import { directoryOf } from './servers.js';
 import { GIVEN, integerOption, type ParsedOptions, stringOption, type Subcommand, UsageError } from './subcommand.js';
 import type { Terminal } from './terminal.js';
-import { formatAddress } from '../client/address.js';
-import { LOCALHOST } from '../deploy/ports.js';
-import { restartMembers } from '../tools/running/node-restart.js';
-import { addressOfMember } from '../tools/up/moved-nodes.js';
 import { LIKE_OPTION } from './deployment/like.js';
+import { actOnNodes } from './fault/node-actions.js';
+import { execTargetsOf, nameOf, onlyNodeOf, targetWith, upTarget } from './fault/targets.js';
 
 const ACTIONS = [...NODE_ACTIONS, 'restart'] as const;
 
@@ -30,8 +25,8 @@ export const nodeCommand: Subcommand<typeof OPTIONS> = {
   checkArgs: actionOf,
   summary: 'stop, kill, start, restart, pause or resume a node',
   description:
-    `Act on nodes of "sextet up", given by name or port. The action is one of ${ACTIONS.join(', ')}. The ` +
-    'command returns when the action has taken effect, and does not wait for a failover.',
+    'Act on nodes of "sextet up" or of the surrounding "sextet exec", given by name, port or ID. The action is one ' +
+    `of ${ACTIONS.join(', ')}. The command returns when the action has taken effect, and does not wait for a failover.`,
   options: OPTIONS,
   examples: [
     'node kill node-1',
@@ -42,14 +37,6 @@ export const nodeCommand: Subcommand<typeof OPTIONS> = {
     'node restart node-4 node-5 --like redis:8',
   ],
   run: runNode,
-};
-
-const RESULTS: Record<NodeAction, readonly [changed: string, unchanged: string]> = {
-  stop: ['Stopped', 'is not running'],
-  kill: ['Killed', 'is not running'],
-  start: ['Started', 'is already running'],
-  pause: ['Paused', 'is already paused'],
-  resume: ['Resumed', 'is not paused'],
 };
 
 function actionOf([word]: readonly string[]): (typeof ACTIONS)[number] {
@@ -63,41 +50,13 @@ async function runNode(options: ParsedOptions<typeof OPTIONS>, terminal: Termina
   const action = actionOf(options.args);
   const stray = Object.keys(RESTART_OPTIONS).find((name) => options[GIVEN].has(name));
   if (stray !== undefined && action !== 'restart') throw new UsageError(`--${stray} applies only to restart`);
-  const found = directoryOf(options);
-  found.refuseIfDevelopment();
-  const { dir, description } = await localTarget(found, root);
-  const { members: all } = description;
-  const references = options.args.slice(1);
-  if (references.length === 0 && all.length > 1) throw new UsageError(`name the node to ${action}: ${namesOf(all)}`);
-  const members = references.length === 0 ? all : [...new Set(references.map((one) => memberOf(one, all)))];
-  const deployment = { dir, description, server: serverCommand(root, process.env) };
-  if (action === 'restart') {
-    const change = { port: options.port ?? undefined, host: options.host ?? undefined, like: options.like?.name };
-    const restarted = await terminal.withProgress((progress) => restartMembers(deployment, members, change, progress));
-    for (const { name, host, port } of restarted) {
-      const like = change.like === undefined ? '' : `, like ${change.like}`;
-      terminal.print(`Restarted ${name} on ${host ? `${host}:` : 'port '}${port}${like}.`);
-    }
-    return 0;
-  }
-  const changed = await terminal.withProgress((progress) => controlNodes(action, deployment, members, progress));
-  const [verb, state] = RESULTS[action];
-  for (const member of members) {
-    const label = `${member.name} on port ${member.port}`;
-    terminal.print(changed.includes(member) ? `${verb} ${label}.` : `${label} ${state}.`);
-  }
+  const inherited = await execTargetsOf(options);
+  const targets = inherited.length > 0 ? inherited : [await upTarget(null, directoryOf(options), terminal, root)];
+  const given = options.args.slice(1);
+  const references = given.length > 0 ? given : [onlyNodeOf(targets, action)];
+  const target = targetWith(targets, references);
+  const names = [...new Set(references.map((reference) => nameOf(target, reference)))];
+  const change = { port: options.port ?? undefined, host: options.host ?? undefined, like: options.like?.name };
+  for (const line of await actOnNodes(target, action, names, change)) terminal.print(line);
   return 0;
-}
-
-function memberOf(reference: string, members: readonly Member[]): Member {
-  const address = reference.replace(/^localhost:/, `${LOCALHOST}:`);
-  const member = members.find((one) =>
-    [one.name, String(one.port), formatAddress(addressOfMember(one))].includes(address),
-  );
-  if (member !== undefined) return member;
-  throw new UserError(`No node matches ${JSON.stringify(reference)}. Choose from ${namesOf(members)}`);
-}
-
-function namesOf(members: readonly Member[]): string {
-  return members.map(({ name }) => name).join(', ');
 }

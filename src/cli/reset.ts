@@ -3,21 +3,22 @@ import { relative, resolve } from 'node:path';
 import { serverCommand } from '../deploy/spawn.js';
 import { promote } from '../tools/admin/changes.js';
 import { startStopped } from '../tools/admin/local-members.js';
-import { type LocalTarget, openServer, withSurvey } from '../tools/admin/survey.js';
+import { type LocalTarget, withSurvey } from '../tools/admin/survey.js';
 import { displacedPrimaries, promoteThroughSentinels } from '../tools/running/first-roles.js';
 import { sentinelsOf } from '../tools/sentinel/local.js';
 import { ClusterDirectory } from '../tools/up/cluster-directory.js';
-import { UserError } from '../tools/user-error.js';
 import { withOperator } from './admin/operator.js';
 import { refuseStopped } from './admin/target.js';
 import { DIR_OPTION, NO_COLOR_OPTION } from './common-options.js';
 import { labelOf } from './deployment/job.js';
 import { fill } from './deployment/seed.js';
 import { deploymentsOf, noDeploymentArgs, type Source } from './deployment/selection.js';
-import { NO_SETTINGS, type Server } from './endpoints.js';
-import { directoryOf, endpointOf, execServers, localTarget } from './servers.js';
+import { directoryOf, localTarget } from './servers.js';
 import type { ParsedOptions, Subcommand } from './subcommand.js';
 import type { Terminal } from './terminal.js';
+import { endFaults } from '../tools/faults/local.js';
+import { untilAgreed } from '../tools/running/restart.js';
+import { askExec, execDeploymentsOf } from './exec/control.js';
 
 const OPTIONS = { dir: DIR_OPTION, noColor: NO_COLOR_OPTION };
 
@@ -35,8 +36,8 @@ export const resetCommand: Subcommand<typeof OPTIONS> = {
 };
 
 async function runReset(options: ParsedOptions<typeof OPTIONS>, terminal: Terminal, root: string): Promise<number> {
-  const inherited = execServers({ ...NO_SETTINGS, url: null, host: null, port: null, ...options });
-  for (const server of inherited) await restoreInExec(server);
+  const inherited = await execDeploymentsOf(options);
+  for (const { index } of inherited) await askExec('restore', { index });
   if (inherited.length > 0) return 0;
   const targets = [];
   for (const { name, options: own, source } of deploymentsOf(options)) {
@@ -47,6 +48,10 @@ async function runReset(options: ParsedOptions<typeof OPTIONS>, terminal: Termin
     targets.push({ ...target, label: labelOf({ name }), path: seedOf(target, source) });
   }
   for (const { dir, description, label, path } of targets) {
+    if (await endFaults(dir)) {
+      terminal.print(`${label}Ended all faults.`);
+      await terminal.withProgress((progress) => untilAgreed(dir, description, progress));
+    }
     await terminal.withProgress((progress) => startStopped(dir, serverCommand(root, process.env), progress));
     const loaded = await fill(dir, path, true, terminal, root);
     for (const name of await restoreRoles({ dir, description }, terminal))
@@ -66,12 +71,6 @@ function seedOf(
     ? source.resolved(source.table()).get('--seed')?.at(-1)
     : seed && resolve(dir.path, seed.path);
   return path === undefined ? null : relative('.', path);
-}
-
-async function restoreInExec(server: Server): Promise<void> {
-  const opened = await openServer(await endpointOf(server));
-  if (typeof opened === 'string') throw new UserError(opened);
-  await opened.connection.call('SEXTET', 'RESTORE').finally(() => opened.connection.close());
 }
 
 /** Returns the names of the promoted nodes. */

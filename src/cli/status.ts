@@ -14,7 +14,7 @@ import { orphansOf } from '../tools/running/orphans.js';
 import { isPaused } from '../tools/running/processes.js';
 import { UserError } from '../tools/user-error.js';
 import { until } from '../tools/wait.js';
-import { atMostOneAddress, targetOf } from './admin/target.js';
+import { asOwn, atMostOneAddress, targetOf } from './admin/target.js';
 import { localAccessOf, withGuiAdvice } from './cluster/gui-advice.js';
 import { restStatusOf } from './cluster/local-rest.js';
 import { currentShell, formatCommand } from './cluster/shell-command.js';
@@ -24,6 +24,7 @@ import {
   statusOf,
   statusText,
   withDrift,
+  withFaults,
   withNodeChanges,
   withProxy,
 } from './cluster/status-report.js';
@@ -47,6 +48,8 @@ import { localProxyOf } from './proxy/local.js';
 import { withSentinelStatus } from './sentinel/status.js';
 import { flagOption, type ParsedOptions, type Subcommand } from './subcommand.js';
 import type { Terminal } from './terminal.js';
+import type { Location } from '../tools/net/deployment.js';
+import { faultsAt, faultsIn, healCommandOf } from './fault/in-force.js';
 
 const OPTIONS = {
   watch: flagOption('--watch', 'keep running and show each change'),
@@ -112,7 +115,8 @@ async function sourcesOf(options: StatusOptions, terminal: Terminal, root: strin
   const development = developmentOf(named, options);
   if (development !== null) return [{ read: () => readDevelopment(development, options, root), upCommand: null }];
   const sourceOf = async (server: Server | null, own: StatusOptions): Promise<Source> => {
-    const target = await targetOf(server, own, root, inspectionEntryOf);
+    const findEntry = (location: Location) => inspectionEntryOf(named === null ? asOwn(location) : location);
+    const target = await targetOf(server, own, root, findEntry);
     return { read: () => readStatus(target, root), upCommand: upCommandOf(target, root) };
   };
   const servers = named === null ? execServers(options) : [named];
@@ -185,6 +189,12 @@ function exitCodeOf({ state }: Status): number {
 }
 
 async function readStatus(target: Target, root: string): Promise<Status> {
+  const { lines, dir } = 'dir' in target ? faultsIn(target.dir) : await faultsAt(target.address);
+  const status = await readNodes(target, root);
+  return lines.length === 0 ? status : withFaults(status, lines, healCommandOf(dir, root));
+}
+
+async function readNodes(target: Target, root: string): Promise<Status> {
   const status = await withSentinelStatus(target, (servers) => readServers(servers, root));
   if (!('dir' in target)) return status;
   const rest = await restStatusOf(target.dir);

@@ -14,6 +14,7 @@ import { downCommand } from './down.js';
 import { envCommand } from './env/env.js';
 import { execCommand } from './exec.js';
 import { exerciseCommand } from './exercise/exercise.js';
+import { faultCommand } from './fault/fault.js';
 import { labCommand } from './lab/lab.js';
 import { lsCommand } from './ls.js';
 import { nodeCommand } from './node.js';
@@ -40,6 +41,7 @@ export const SUBCOMMAND_GROUPS: readonly (readonly [title: string, commands: rea
       downCommand,
       resetCommand,
       nodeCommand,
+      faultCommand,
       execCommand,
       envCommand,
       cliCommand,

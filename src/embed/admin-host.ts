@@ -9,6 +9,7 @@ import { SILENCE_MS } from '../tools/admin/survey.js';
 import { type ClientHost, REAL_HOST, type Transport, type TransportEvents } from '../tools/net/client-host.js';
 import { pause } from '../tools/wait.js';
 import type { TestClusterNode } from './cluster-node.js';
+import { nodeFinder } from './cluster-report.js';
 import type { Instance } from './server.js';
 
 export interface AdministeredCluster {
@@ -41,15 +42,14 @@ export async function withAdminHost<T>(
   cluster: AdministeredCluster,
   work: (host: ClientHost) => Promise<T>,
 ): Promise<T> {
+  const nodeAt = await nodeFinder(cluster.nodes);
   const links = new Set<Link>();
   let idleChecks = 0;
   let sleepers = 0;
   let isDone = false;
 
   const dial: ClientHost['dial'] = (address, _tls, events) => {
-    // A new node may have the port of one that was killed.
-    const candidates = cluster.nodes.filter(({ port }) => 'port' in address && port === address.port);
-    const node = candidates.find(({ isRunning }) => isRunning) ?? candidates[0];
+    const node = 'port' in address ? nodeAt(address) : undefined;
     if (!node?.isActive) {
       void Promise.resolve().then(() => events.onDown(downError(node)));
       return REFUSED;
@@ -95,5 +95,5 @@ export async function withAdminHost<T>(
 }
 
 export function downError(node: TestClusterNode | undefined): Error {
-  return new Error(node?.instance?.isPaused ? 'it is paused' : 'it has stopped');
+  return new Error(node?.isRunning && !node.isActive ? `it is ${node.downState[0]}` : 'it has stopped');
 }

@@ -78,7 +78,9 @@ export class Administration {
     const replicas = infos.flatMap((info) => (fieldOf(info, 'valkey_version') ? replicasOf(parseInfo(info)) : []));
     const paused = this.pausedNodes.find((node) => replicas.some(({ port }) => port === node.port));
     if (paused)
-      throw new NodeDown(`The replica ${paused.address} is paused, and its primary waits for it. Call resume().`);
+      throw new NodeDown(
+        `The replica ${paused.address} is ${paused.downState[0]}, and its primary waits for it. Call ${paused.downState[1]}.`,
+      );
   }
 
   /** Moves the given keys of a half-moved slot, or all of them, and leaves the slot open. */
@@ -132,7 +134,7 @@ export class Administration {
       if (!(error instanceof ChangeError))
         throw new SextetError(error instanceof Interrupted ? 'CONNECTION_CLOSED' : 'UNSUPPORTED', error.message);
       const paused = error.code === 'unacknowledged' ? this.pausedNodes : [];
-      const lines = [error.problem, ...paused.map(({ address }) => `${address} is paused.`)];
+      const lines = [error.problem, ...paused.map(({ address, downState }) => `${address} is ${downState[0]}.`)];
       throw new SextetError(paused.length > 0 ? 'NOT_RUNNING' : ERROR_CODES[error.code], lines.join('\n'));
     }
   }
@@ -170,7 +172,11 @@ function entryOf(nodes: readonly TestClusterNode[], { changed, preferred }: Role
 }
 
 function endpointOf({ port, adminPassword }: TestClusterNode, clientHost: ClientHost): Endpoint {
-  return { address: { host: HOST, port }, key: { user: null, password: adminPassword, tls: null }, host: clientHost };
+  return {
+    address: { host: HOST, port },
+    key: { user: null, password: adminPassword, tls: null, hasService: true },
+    host: clientHost,
+  };
 }
 
 /** MIGRATE logs in to a node as its replicas do, or else with its password. */

@@ -16,7 +16,6 @@ import type { TestServer } from './server.js';
 /** The interface that `TestCluster` requires of its nodes. */
 export type TestClusterNode = TestServer &
   Omit<SlotClaimer, keyof TestServer> & {
-    busPort: number;
     readonly primaryId: string | null;
     readonly replicationInfo: Fields;
     /** The IDs of the replicas that this node does not offer to clients yet. */
@@ -70,8 +69,8 @@ export function nodesConfOf(myself: TestClusterNode, layout: readonly Placement[
   const saved = ({ node, primaryId, slots }: Placement): SavedNode => ({
     ...nodeWithoutLine(node.id),
     myself: node === myself,
-    address: { ip: HOST, port: node.port, busPort: node.busPort, plainPort: 0 },
-    ...(node.host !== HOST && { hostname: node.host }),
+    address: { ip: node.ip ?? HOST, port: node.port, busPort: node.busPort, plainPort: 0 },
+    ...(node.host !== (node.ip ?? HOST) && { hostname: node.host }),
     role: primaryId === null ? 'primary' : 'replica',
     primaryId,
     configEpoch: primaryIds.indexOf(primaryId ?? node.id) + 1,

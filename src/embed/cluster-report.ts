@@ -1,4 +1,5 @@
 /** Explains why an embedded cluster does not settle: one sentence with the cause, then one line for each node. */
+import type { Address } from '../client/address.js';
 import { isDurable } from '../client/durability.js';
 import type { NodeLine } from '../client/cluster-nodes.js';
 import { formatRanges, SLOT_COUNT } from '../slots/slot-set.js';
@@ -14,6 +15,24 @@ export async function viewOf(node: TestClusterNode): Promise<ReadonlyMap<string,
   return reply === null ? new Map() : parseView(bytesOf(reply)).lines;
 }
 
+/**
+ * Returns a function that finds the node behind an address from CLUSTER NODES or from a redirection. It goes by ID,
+ * because a node may announce any address.
+ */
+export async function nodeFinder<N extends TestClusterNode>(
+  nodes: readonly N[],
+): Promise<(address: Address) => N | undefined> {
+  const views = await Promise.all(nodes.filter(({ isActive }) => isActive).map(viewOf));
+  const lines = views.flatMap((view) => [...view.values()]);
+  return ({ host, port }) => {
+    const listed = lines.filter((line) => line.port === port);
+    const id = (listed.find((line) => line.host === host) ?? listed[0])?.id;
+    // A new node may have the port of one that was killed, and no other node may know it yet.
+    const own = nodes.filter((node) => node.port === port);
+    return own.find(({ isRunning }) => isRunning) ?? nodes.find((node) => node.id === id) ?? own[0];
+  };
+}
+
 export async function reportOn<N extends TestClusterNode>(
   nodes: readonly N[],
   reaches: Reaches<N>,
@@ -27,7 +46,7 @@ export async function reportOn<N extends TestClusterNode>(
     const { primaryId, slots = [] } = lineOf(node) ?? {};
     const primary = nodes.find(({ id }) => id === primaryId);
     const role = primary ? `replica of ${primary.address}` : `primary of slots ${formatRanges(slots) || '(none)'}`;
-    const state = node.isActive ? `state ${node.state}` : node.isRunning ? 'paused' : 'stopped';
+    const state = node.isActive ? `state ${node.state}` : node.isRunning ? node.downState[0] : 'stopped';
     return `  ${node.address} ${state}${lineOf(node) ? `, ${role}` : ''}`;
   };
   const advice = active.length > 0 ? ["A node's own reasons are in `await node.command('CLUSTER', 'EXPLAIN')`."] : [];

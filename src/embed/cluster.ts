@@ -21,7 +21,9 @@ import {
   placementOf,
   type TestClusterNode,
 } from './cluster-node.js';
-import { reportOn, viewOf } from './cluster-report.js';
+import { TestNetwork } from './network.js';
+import { isSameSetup, withLike } from './restart.js';
+import { nodeFinder, reportOn, viewOf } from './cluster-report.js';
 import { checkCommand, type CommandArgs, executeAll, wireArguments } from './connection.js';
 import { commandsFor } from './data.js';
 import { bufferReply, decodeReply } from './decode-reply.js';
@@ -29,7 +31,16 @@ import { SextetError } from './error.js';
 import { INSPECT, summary } from './inspect.js';
 import { EventPoller } from './event-poller.js';
 import { serviceOf } from './like.js';
-import { ADD_NODE_RULES, clusterSpecOf, commonOptionsOf, hostOf, PORT, restOptionsOf, WAIT_RULES } from './options.js';
+import {
+  ADD_NODE_RULES,
+  clusterSpecOf,
+  commonOptionsOf,
+  hostOf,
+  nodeOptionsOf,
+  PORT,
+  restOptionsOf,
+  WAIT_RULES,
+} from './options.js';
 import { freePorts, requireUnshared } from './ports.js';
 import { EmbeddedProxy } from './proxy.js';
 import type * as api from './public.js';
@@ -82,20 +93,20 @@ export abstract class TestCluster<N extends TestClusterNode = TestClusterNode> i
   private loadedAdministration: Administration | null = null;
   /** The removed nodes by ID. A node that was down during a removal still lists one. */
   private readonly removed = new Map<string, N>();
+  private createdNodes = 0;
+  readonly network = new TestNetwork(
+    () => this.nodes,
+    (given) => this.ownNode(given as api.ClusterNode),
+  );
 
   constructor(
     private readonly random: () => number,
     protected readonly options: api.ClusterOptions,
   ) {}
 
-  abstract partition(...groups: readonly (readonly api.ClusterNode[])[]): void;
-  abstract cut(from: api.ClusterNode, to: api.ClusterNode): void;
-  abstract heal(): void;
   protected abstract createNode(id: string): N;
   /** Creates a standalone server with the same isolation as the nodes. */
   protected abstract createServer(options: api.ServerOptions): TestServer;
-  /** False if a partition or cut keeps `from` from connecting to `to`. */
-  protected abstract canConnect(from: N, to: N): boolean;
   protected abstract advanceClock(ms: number): Promise<void>;
   /** The current time on the nodes' clock. */
   protected abstract nowMs(): number;
@@ -162,6 +173,9 @@ export abstract class TestCluster<N extends TestClusterNode = TestClusterNode> i
   private newNode(): N {
     const hexDigit = (): string => Math.floor(this.random() * 16).toString(16);
     const node = this.createNode(Array.from({ length: NODE_ID_LENGTH }, hexDigit).join(''));
+    node.name = `node-${++this.createdNodes}`;
+    node.network = this.network;
+    node.optionsLike = (like) => nodeOptionsOf(withLike(this.options, like));
     node.onReturn = () => this.repairAfterReturn(node);
     return node;
   }
@@ -351,6 +365,7 @@ export abstract class TestCluster<N extends TestClusterNode = TestClusterNode> i
         await node.start();
         this.checkNotClosed();
         this.nodes.push(node);
+        this.network.membersChanged();
         await this.administration.addNode(node, primary);
       } catch (error) {
         // The caller gets no node, so a second call must not find half of one. An elected replica has to stay.
@@ -386,6 +401,7 @@ export abstract class TestCluster<N extends TestClusterNode = TestClusterNode> i
     if (this.nodes.includes(node)) this.nodes.splice(this.nodes.indexOf(node), 1);
     this.removed.set(node.id, node);
     await node.close();
+    this.network.membersChanged();
   }
 
   private async repairAfterReturn(node: N): Promise<void> {
@@ -505,7 +521,7 @@ export abstract class TestCluster<N extends TestClusterNode = TestClusterNode> i
     for (let i = 0; i < MAX_REDIRECTS; i++) {
       reply = reply.catch(async (error: Error) => {
         const { kind, to } = parseRedirect(error.message) ?? {};
-        const next = this.nodes.find((node) => node.port === to?.port);
+        const next = to && (await nodeFinder(this.nodes))(to);
         if (next === undefined) throw error;
         return (await executeAll(next, kind === 'ASK' ? [['ASKING'], args] : [args])).at(-1) ?? null;
       });
@@ -678,6 +694,30 @@ export abstract class TestCluster<N extends TestClusterNode = TestClusterNode> i
 
   // ── faults ────────────────────────────────────────────────────────────────
 
+  partition(...groups: readonly (readonly api.ClusterNode[])[]): void {
+    this.network.partition(groups);
+  }
+
+  cut(from: api.ClusterNode, to: api.ClusterNode): void {
+    this.network.cut(from, to);
+  }
+
+  slowLink(first: api.ClusterNode, second: api.ClusterNode, latency: api.Latency): void {
+    this.network.slowLink(first, second, latency);
+  }
+
+  slowClients(latency: api.Latency): void {
+    this.network.slowClients(this.nodes, latency);
+  }
+
+  heal(scope?: api.HealScope): void {
+    this.network.heal(scope);
+  }
+
+  private canConnect(from: N, to: N): boolean {
+    return this.network.canConnect(from, to);
+  }
+
   disturb(command: string, disturbance: api.Disturbance): void {
     for (const node of this.nodes) if (node.isRunning) node.disturb(command, disturbance);
   }
@@ -724,6 +764,7 @@ export abstract class TestCluster<N extends TestClusterNode = TestClusterNode> i
         const members = saved.layout.map(({ node }) => node);
         this.removed.clear();
         await Promise.all([...new Set([...this.nodes, ...members])].map((node) => node.wipe()));
+        for (const { node, setup } of saved.layout) node.setup = setup;
         await Promise.all(this.nodes.filter((node) => !members.includes(node)).map((node) => node.close()));
         await this.startLayout(saved.layout);
         await this.apply(saved);
@@ -735,6 +776,7 @@ export abstract class TestCluster<N extends TestClusterNode = TestClusterNode> i
   private async restoreInPlace(saved: ClusterSnapshot<N>): Promise<boolean> {
     const { layout } = saved;
     if (layout.length !== this.nodes.length || layout.some(({ node }, i) => node !== this.nodes[i])) return false;
+    if (!layout.every(({ node, setup }) => isSameSetup(setup, node.setup))) return false;
     if (!layout.every((placement) => !placement.node.isRunning || isInPlace(placement))) return false;
     await Promise.all(this.nodes.map((node) => node.revive()));
     await this.settle();
@@ -765,8 +807,8 @@ export abstract class TestCluster<N extends TestClusterNode = TestClusterNode> i
 
 function requireActive<N extends TestClusterNode>(node: N): N {
   if (node.isActive) return node;
-  const state = node.isRunning ? 'paused. Call resume()' : 'not running. Call restart()';
-  throw new SextetError('NOT_RUNNING', `The server at ${node.address} is ${state} first.`);
+  const [state, cure] = node.downState;
+  throw new SextetError('NOT_RUNNING', `The server at ${node.address} is ${state}. Call ${cure} first.`);
 }
 
 export function slotOf(key: Key): number {

@@ -36,7 +36,6 @@ export class InMemoryTarget {
     const context = () => ({
       realHost,
       clock: new VirtualClock(undefined, clock),
-      reaches: () => false,
       isOffline: true,
     });
     this.target =

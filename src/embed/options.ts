@@ -3,7 +3,10 @@
  *
  * To add an option, declare it in public.d.ts and add its row here. If it sets a directive, add that to `configLines`.
  */
+import { isIPv4 } from 'node:net';
 import { resolve } from 'node:path';
+import { conflictIn } from '../faults/actions.js';
+import { latencyProblem } from '../faults/network.js';
 import { DURABILITY_MODES, QUORUM_DIRECTIVES } from '../client/durability.js';
 import { expectedLike, findLike, LIKE_NAMES } from '../node/config/like.js';
 import { MODULE_NAMES, parseModules } from '../base/modules.js';
@@ -18,6 +21,8 @@ import type {
   ClusterOptions,
   CommonOptions,
   Disturbance,
+  Latency,
+  RestartOptions,
   RestOptions,
   ServerOptions,
   TlsFiles,
@@ -121,7 +126,8 @@ const DISTURBANCE_RULES: Rules<Disturbance> = {
   delayMs:   DURATION,
   times:     either(integer(1, Number.MAX_SAFE_INTEGER), INFINITY),
   skip:      integer(0, Number.MAX_SAFE_INTEGER),
-  drop:      oneOf('request', 'reply'),
+  drop:      oneOf('request', 'reply', 'mid-reply'),
+  reset:     BOOLEAN,
   silence:   BOOLEAN,
   key:       TEXT,
 };
@@ -129,12 +135,26 @@ const DISTURBANCE_RULES: Rules<Disturbance> = {
 export function checkDisturbance(command: string, disturbance: Disturbance): void {
   checkArgument('The command of disturb()', command, TEXT);
   checkOptions('disturb', disturbance, DISTURBANCE_RULES);
-  if (disturbance.drop !== undefined && disturbance.error !== undefined)
-    throw invalidOption("disturb() cannot combine 'drop' with 'error', because the client gets no reply");
-  if (disturbance.silence && (disturbance.error !== undefined || disturbance.delayMs))
-    throw invalidOption(
-      "disturb() cannot combine 'silence' with an error or a delay, because the client gets no reply",
-    );
+  const conflict = conflictIn(disturbance);
+  if (conflict !== null) throw invalidOption(`disturb() cannot combine ${conflict}`);
+}
+
+export function checkedLatency(method: string, latency: Latency): Required<Latency> {
+  checkOptions(method, latency, { delayMs: DURATION, jitterMs: DURATION });
+  const { delayMs, jitterMs = 0 } = latency;
+  checkArgument(`The option 'delayMs' of ${method}()`, delayMs, DURATION);
+  const problem = latencyProblem({ delayMs, jitterMs });
+  if (problem !== null) throw invalidOption(problem);
+  return { delayMs, jitterMs };
+}
+
+export function checkRestartOptions(options: RestartOptions): void {
+  const host = rule(
+    'a loopback address such as 127.0.0.2',
+    (value) => isIPv4(String(value)) && /^127\./.test(String(value)),
+  );
+  const like = typeof options?.like === 'string' ? { ...LIKE, expected: expectedLike(options.like) } : LIKE;
+  checkOptions('restart', options, { port: PORT, host, like });
 }
 
 const DIRECTIVE_VALUE = rule('a string, a number or a boolean', (value) =>

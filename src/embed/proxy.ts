@@ -46,7 +46,7 @@ export class EmbeddedProxy {
     private readonly target: ProxyTarget,
     onLog?: api.CommonOptions['onLog'],
   ) {
-    const context = { realHost: new RealHost({ log() {} }, ''), clock: new VirtualClock(), reaches: () => true };
+    const context = { realHost: new RealHost({ log() {} }, ''), clock: new VirtualClock() };
     this.host = new EmbeddedHost(context, context.realHost.files, []);
     this.host.onLog = (level, message) => onLog?.({ level, message, port: this.port, role: 'proxy' });
     const shutDown = (): void => this.stop();

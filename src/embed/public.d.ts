@@ -433,7 +433,7 @@ export interface ProxyEndpoint {
 export interface Server {
   /** `127.0.0.1`, or `localhost` for [ElastiCache with TLS](ELASTICACHE.md#tls). */
   readonly host: string;
-  /** The TCP port for clients. It stays the same across restarts. */
+  /** The TCP port for clients. It stays the same across restarts, unless `restart()` is given another. */
   readonly port: number;
   /** The connection URL, such as `redis://127.0.0.1:14123`. It reflects the options `password` and `tls`. */
   readonly url: string;
@@ -482,8 +482,8 @@ export interface Server {
   monitor(): Promise<readonly string[]>;
   /**
    * Makes the next calls of a command fail or reply late. Name a subcommand as `'CONFIG GET'`, and every command with
-   * keys as `'*'`. Calls from scripts, the AOF or a primary are not affected. Not supported with `isolation:
-   * 'process'`.
+   * keys as `'*'`. Only the calls of applications and of `command()` are affected, not those of scripts, other nodes
+   * or sentinels.
    *
    * @example
    * server.disturb('GET', { error: 'BUSY try again later', times: 2 });
@@ -492,7 +492,7 @@ export interface Server {
   disturb(command: string, disturbance: Disturbance): void;
   /**
    * Disconnects all clients, and closes each new connection at its first command after the login. The server keeps its
-   * data, and `command()` still works. Not supported with `isolation: 'process'`.
+   * data, and `command()` still works.
    *
    * @example
    * const client = new Redis(server.port, { retryStrategy: () => null });
@@ -503,8 +503,24 @@ export interface Server {
   startOutage(): void;
   /** Ends an outage. So do `restore()`, `clear()` and `restart()`. */
   endOutage(): void;
-  /** Closes the connections of all clients, as a network failure would, and returns their number. */
+  /** Closes the connections of all applications, as a network failure would, and returns their number. */
   dropConnections(): Promise<number>;
+  /**
+   * Makes the server's host unreachable until `heal()` or a restart. Open connections go silent, also those to other
+   * nodes, and a connection attempt hangs. The server keeps running, and `command()` still works. After `heal()`, what
+   * was sent meanwhile arrives. Not supported on Windows and Bun.
+   */
+  makeUnreachable(): void;
+  /**
+   * Delays the requests of applications and the replies to them, on the server's clock. It outlasts a restart.
+   *
+   * @example
+   * server.slowClients({ delayMs: 50, jitterMs: 10 }); // a round trip takes 80 to 120 ms
+   * server.heal();
+   */
+  slowClients(latency: Latency): void;
+  /** Ends `makeUnreachable()` and `slowClients()`. For a node, it is the `heal()` of its cluster or Sentinel group. */
+  heal(scope?: HealScope): void;
   /**
    * Opens a loopback port that leads to another service, such as a database, and returns the URL or object with that
    * address. Inside `together`, `explore` orders the requests and replies on it along with the Redis commands.
@@ -550,10 +566,13 @@ export interface Server {
   /** Simulates a crash. Writes that are in neither the AOF nor an RDB snapshot are lost. */
   kill(): void;
   /**
-   * Restarts the server with the same port, options and files. A running server executes SAVE first, so it keeps its
-   * data.
+   * Restarts the server with its files. A running server executes SAVE first, so it keeps its data. If it cannot start
+   * with the new options, it starts with the former ones and the call rejects. `restore()` undoes them.
+   *
+   * @example
+   * await server.restart({ port: 0, like: 'valkey/valkey:9' });
    */
-  restart(): Promise<void>;
+  restart(options?: RestartOptions): Promise<void>;
   /** Stops the server without saving. With `isolation: 'process'`, also removes its temporary directory. */
   close(): Promise<void>;
   /** Calls `close()` at the end of an `await using` scope. */
@@ -611,9 +630,9 @@ export interface Cluster {
   advance(ms: number): Promise<void>;
   /**
    * Advances the clock until all running nodes are in state `ok` and agree on the configuration, and all replicas are
-   * connected to their primaries. After a crash, this includes the failover. A paused node counts as down. After 60
-   * seconds on that clock, rejects with the cause and the state of each node. In a settled cluster, every node lists
-   * the running replicas in CLUSTER SLOTS.
+   * connected to their primaries. After a crash, this includes the failover. A paused or unreachable node counts as
+   * down. After 60 seconds on that clock, rejects with the cause and the state of each node. In a settled cluster,
+   * every node lists the running replicas in CLUSTER SLOTS.
    *
    * @example
    * const primary = cluster.primaryOf('key');
@@ -673,8 +692,7 @@ export interface Cluster {
   halfMoveSlot(key: string | Uint8Array, to: ClusterNode): Promise<void>;
   /**
    * Partitions the network, so that a node reaches only the nodes of its own group. Nodes that are not listed form one
-   * more group. Clients still reach every node. Replaces earlier partitions and cuts. Not supported with
-   * `isolation: 'process'`.
+   * more group. Clients still reach every node. Replaces earlier partitions and cuts. It outlasts a node's restart.
    *
    * @example
    * cluster.partition([cluster.primaryOf('key')]);
@@ -683,13 +701,20 @@ export interface Cluster {
    * await cluster.settle();
    */
   partition(...groups: readonly (readonly ClusterNode[])[]): void;
-  /**
-   * Closes the connections that `from` opened to `to`, and blocks new ones. `to` can still connect to `from`. Not
-   * supported with `isolation: 'process'`.
-   */
+  /** Closes the connections that `from` opened to `to`, and blocks new ones. `to` can still connect to `from`. */
   cut(from: ClusterNode, to: ClusterNode): void;
-  /** Removes all partitions and cuts. */
-  heal(): void;
+  /**
+   * Delays everything between two nodes, on the cluster's clock. A replica then lags while its link stays up.
+   *
+   * @example
+   * const primary = cluster.primaryOf('key');
+   * cluster.slowLink(primary, cluster.replicasOf(primary)[0], { delayMs: 500 });
+   */
+  slowLink(first: ClusterNode, second: ClusterNode, latency: Latency): void;
+  /** Calls `Server.slowClients()` on every node. */
+  slowClients(latency: Latency): void;
+  /** Ends the faults of the network: partitions, cuts, slow links and unreachable hosts. */
+  heal(scope?: HealScope): void;
   /** Calls `Server.disturb()` on every running node. Each node counts `times` separately. */
   disturb(command: string, disturbance: Disturbance): void;
   /** Closes the connections of all clients to the nodes that are not down, and returns their number. */
@@ -820,8 +845,10 @@ export interface SentinelDeployment {
   partition(...groups: readonly (readonly SentinelMember[])[]): void;
   /** Closes the connections that `from` opened to `to`, and blocks new ones. */
   cut(from: SentinelMember, to: SentinelMember): void;
-  /** Removes all partitions and cuts. */
-  heal(): void;
+  /** Delays everything between two members, like `Cluster.slowLink()`. */
+  slowLink(first: SentinelMember, second: SentinelMember, latency: Latency): void;
+  /** Ends the faults of the network, like `Cluster.heal()`. */
+  heal(scope?: HealScope): void;
   /** Saves the state of every server like `Server.snapshot()`. All servers must be running. */
   snapshot(): Promise<Snapshot>;
   /**
@@ -849,6 +876,8 @@ export interface SentinelProcess {
   command(...args: readonly Argument[]): Promise<Reply>;
   /** Freezes the sentinel, like SIGSTOP. After a pause of more than two seconds it enters TILT mode. */
   pause(): void;
+  /** Like `Server.makeUnreachable()`. */
+  makeUnreachable(): void;
   /** Resumes a paused sentinel. */
   resume(): void;
   /** Simulates a crash. */
@@ -932,18 +961,20 @@ export interface Disturbance {
    */
   readonly skip?: number;
   /**
-   * Closes the connection before the command runs (`'request'`), or instead of sending its reply (`'reply'`). Later
-   * commands of a pipeline do not run. `'reply'` also loses the pipeline's earlier replies, except at a blocking
-   * command. To lose a transaction's reply, disturb EXEC.
+   * Closes the connection before the command runs (`'request'`), instead of sending its reply (`'reply'`), or after the
+   * first half of it (`'mid-reply'`). Later commands of a pipeline do not run. `'reply'` also loses the pipeline's
+   * earlier replies, except at a blocking command. To lose a transaction's reply, disturb EXEC.
    *
    * @example
    * server.disturb('INCR', { drop: 'reply' });
    * assert.equal(await new Redis(server.url).incr('visits'), 2); // ioredis has sent it again
    */
-  readonly drop?: 'request' | 'reply';
+  readonly drop?: 'request' | 'reply' | 'mid-reply';
+  /** The connection ends with a reset, so the client gets ECONNRESET. `drop` says when. Its default is `'request'`. */
+  readonly reset?: boolean;
   /**
-   * The connection stays open and never answers again, while other connections work. The command runs only with
-   * `drop: 'reply'`. `clear()` and `restore()` close the connection.
+   * The connection stays open and never answers again, while other connections work. The command runs only if
+   * `drop` is `'reply'` or `'mid-reply'`. `clear()` and `restore()` close the connection.
    */
   readonly silence?: boolean;
   /**
@@ -955,6 +986,31 @@ export interface Disturbance {
    * assert.equal(await server.command('GET', 'user:1'), null);
    */
   readonly key?: string;
+}
+
+/** The delay of a slow link. It applies in each direction, and keeps the order of the bytes. */
+export interface Latency {
+  /** 0 ends the delay. */
+  readonly delayMs: number;
+  /**
+   * Varies each delay at random, by up to this much to either side. It must not exceed `delayMs`.
+   *
+   * @default 0
+   */
+  readonly jitterMs?: number;
+}
+
+/** With `'all'`, `heal()` also ends disturbances, outages and pauses. It starts no stopped server. */
+export type HealScope = 'all';
+
+/** The options of `Server.restart()`. The servers of a Sentinel group take only `like`. */
+export interface RestartOptions {
+  /** Another port. 0 picks a free one. A node keeps its ID, and the other nodes learn the address from it. */
+  readonly port?: number;
+  /** Another loopback address, such as `127.0.0.2`. Linux has it, but macOS has only 127.0.0.1. Not with TLS. */
+  readonly host?: string;
+  /** Another image, as in a rolling upgrade. Neither the former one nor this one may be a managed service. */
+  readonly like?: string;
 }
 
 /**
@@ -1040,7 +1096,10 @@ export type KeyType =
   | 'TopK-TYPE'
   | 'TDIS-TYPE';
 
-/** `'ok'`: the node serves requests. `'fail'`: it replies with CLUSTERDOWN. `'down'`: it is stopped or paused. */
+/**
+ * `'ok'`: the node serves requests. `'fail'`: it replies with CLUSTERDOWN. `'down'`: it is stopped, paused or
+ * unreachable.
+ */
 export type NodeState = 'ok' | 'fail' | 'down';
 
 /** A condition for `Cluster.waitFor()`: a predicate, or a state that every node must be in unless it is down. */

@@ -7,6 +7,7 @@
 import type { InspectOptions } from 'node:util';
 import { isPortInUse } from '../deploy/ports.js';
 import { percentEncoded } from '../base/raw-text.js';
+import { type NodeAction, NO_RUN_FAULTS, type Outcome, type RunFaults } from '../faults/actions.js';
 import type { Timer } from '../base/host.js';
 import { KEY_TYPE_NAMES } from '../keyspace/types/modules/module-type.js';
 import type { Reply as RawReply } from '../resp/reply-reader.js';
@@ -15,7 +16,7 @@ import { createRestEndpoint, type RestEndpoint, restLines } from '../deploy/rest
 import { pause } from '../tools/wait.js';
 import { apiCall, keepAlive } from './calls.js';
 import { acquireCertificates, type Certificates } from './certificates.js';
-import { type ApiConnection, applicationClients, checkCommand, executeAll } from './connection.js';
+import { type ApiConnection, checkCommand, executeAll } from './connection.js';
 import type { CommandArg, CommandArgs, CommandRunner } from './connection.js';
 import { commandsFor } from './data.js';
 import { bufferReply, decodeReply } from './decode-reply.js';
@@ -23,15 +24,20 @@ import { SextetError } from './error.js';
 import { INSPECT, summary, withHiddenTokens } from './inspect.js';
 import { rdbFileName, readInputFile } from './input-files.js';
 import { flushLoopback } from './loopback.js';
-import { checkDisturbance, configLines, hostOf, listenerLines, restOptionsOf } from './options.js';
+import { accepted, type TestMember, TestNetwork } from './network.js';
+import { addressLines, isSameSetup, type Setup, setupFor, withLike } from './restart.js';
+import { checkDisturbance, checkRestartOptions, configLines, hostOf, listenerLines, restOptionsOf } from './options.js';
 import { freePorts, HOST, requireUnshared } from './ports.js';
 import type {
   BufferReply,
   ClusterNode,
   Data,
   Disturbance,
+  HealScope,
   KeyType,
+  Latency,
   Reply,
+  RestartOptions,
   Server,
   ServerOptions,
   Snapshot,
@@ -49,6 +55,8 @@ export type { CommandArg } from './connection.js';
 /** One run of a server, from start to exit. `execute` uses the built-in connection, which `command` shares. */
 export interface Instance extends CommandRunner {
   readonly isPaused: boolean;
+  readonly isUnreachable: boolean;
+  readonly faults: RunFaults;
   /** Resolves when the dataset has been loaded. */
   readonly loaded: Promise<void>;
   /** The sources of the cached scripts, or null if they cannot be read. */
@@ -63,10 +71,8 @@ export interface Instance extends CommandRunner {
   connectAsAdmin(): Promise<ApiConnection>;
   /** Sends MONITOR and passes each line of its output to `onLine`. Resolves once monitoring is active. */
   monitor(onLine: (line: string) => void): Promise<unknown>;
-  disturb(command: string, disturbance: Disturbance): void;
-  setOutage(hasOutage: boolean): void;
-  /** Removes the faults that `disturb` injected, and ends an outage. */
-  clearDisturbances(): void;
+  /** Returns when the action has taken effect. */
+  perform(action: NodeAction): Outcome;
   /** Ends a CLIENT PAUSE without sending a command, where that is possible. */
   unpauseClients(): void;
   pause(): void;
@@ -75,7 +81,14 @@ export interface Instance extends CommandRunner {
   stop(): void;
 }
 
+/** The ports that a server announces in place of its own. 0 stands for none. */
+export interface Announced {
+  readonly clientPorts: readonly number[];
+  readonly busPort: number;
+}
+
 export interface NodeSnapshot {
+  readonly setup: Setup;
   readonly state: ServerState;
   readonly scripts: readonly Buffer[];
   /** The RDB file, which a restart after `kill` would load. */
@@ -98,9 +111,17 @@ const MONITOR_PREFIX = /^\S+ \[.*?\] /;
 /** The functions whose effect outlasts a script. Compiling all scripts again at each restore would be slow. */
 const LUA_SETTING = /\b(?:(?:en|de)code_(?:sparse|max|number|keep|invalid|array)|randomseed)/;
 
-export abstract class TestServer<I extends Instance = Instance> implements Server {
-  readonly host: string;
+export abstract class TestServer<I extends Instance = Instance> implements Server, TestMember {
+  /** As under `sextet up`. A cluster or a Sentinel group replaces the name and the network. */
+  name = 'node-1';
+  network: TestNetwork = new TestNetwork(() => [this]);
   port: number;
+  /** 0 without cluster mode. */
+  busPort = 0;
+  /** The loopback address to which `restart` has moved the server. */
+  ip: string | null = null;
+  /** Returns the options for another `like`. A cluster or a Sentinel group derives them from its own. */
+  optionsLike = (like: string): ServerOptions => withLike(this.options, like);
   tls: { ca: string } | undefined;
   rest: RestEndpoint | undefined;
   abstract readonly log: readonly string[];
@@ -108,7 +129,7 @@ export abstract class TestServer<I extends Instance = Instance> implements Serve
   instance: I | null = null;
   certificates: Certificates | null = null;
   /** The kind of deployment that the server belongs to. */
-  protected readonly kind: Kind = 'standalone';
+  readonly kind: Kind = 'standalone';
   private hasInputFiles = false;
   /** Set by `close`, so that work which is still in progress does not start the server again. */
   isClosed = false;
@@ -126,9 +147,8 @@ export abstract class TestServer<I extends Instance = Instance> implements Serve
 
   constructor(
     private readonly random: () => number,
-    protected readonly options: ServerOptions,
+    public options: ServerOptions,
   ) {
-    this.host = hostOf(options);
     this.port = options.port ?? 0;
   }
 
@@ -140,6 +160,34 @@ export abstract class TestServer<I extends Instance = Instance> implements Serve
   protected abstract writeFile(name: string, contents: Uint8Array | null): void;
   /** Removes the data files of a stopped server. */
   protected abstract removeFiles(): Promise<void>;
+
+  abstract networkChanged(): void;
+
+  get host(): string {
+    return this.ip ?? hostOf(this.options);
+  }
+
+  protected get announced(): Announced {
+    return { clientPorts: [], busPort: 0 };
+  }
+
+  get clientPorts(): number[] {
+    return [this.port, ...this.announced.clientPorts].filter(Boolean);
+  }
+
+  get busPorts(): number[] {
+    return [this.busPort, this.announced.busPort].filter(Boolean);
+  }
+
+  /** What `restart` can change, and `restore` must change back. */
+  get setup(): Setup {
+    const { options, ip, port, busPort } = this;
+    return { options, ip, port, busPort };
+  }
+
+  set setup(setup: Setup) {
+    Object.assign(this, setup);
+  }
 
   get password(): string | undefined {
     return this.options.password;
@@ -156,16 +204,26 @@ export abstract class TestServer<I extends Instance = Instance> implements Serve
 
   /** Extra redis.conf lines. They come before the user's configuration, so the user can override them. */
   protected get extraConfig(): readonly string[] {
-    return [];
+    return this.busPort === 0 ? [] : [`cluster-port ${this.busPort}`];
   }
 
   get isRunning(): boolean {
     return this.instance !== null;
   }
 
-  /** True while the server is running and not paused. */
+  get isPaused(): boolean {
+    return this.instance?.isPaused === true;
+  }
+
+  /** True while the server is running, and neither paused nor unreachable. */
   get isActive(): boolean {
-    return this.instance?.isPaused === false;
+    return this.instance?.isPaused === false && !this.instance.isUnreachable;
+  }
+
+  /** Why the server is not active, and the call that changes that. */
+  get downState(): readonly [state: string, cure: string] {
+    if (this.instance === null) return ['not running', 'restart()'];
+    return this.instance.isPaused ? ['paused', 'resume()'] : ['unreachable', 'heal()'];
   }
 
   // ── starting and stopping ─────────────────────────────────────────────────
@@ -205,7 +263,7 @@ export abstract class TestServer<I extends Instance = Instance> implements Serve
 
   /** The ports that the server will listen on, if the user has chosen them. */
   protected get fixedPorts(): readonly (number | undefined)[] {
-    return [this.options.port, restOptionsOf(this.options)?.port];
+    return [this.options.port && this.port, restOptionsOf(this.options)?.port];
   }
 
   protected copyInputFiles(): void {
@@ -223,6 +281,7 @@ export abstract class TestServer<I extends Instance = Instance> implements Serve
       ...linesOf(defaultDirectives('api', this.kind)),
       ...this.extraConfig,
       ...configLines(this.options),
+      ...addressLines(this.ip),
     ];
     const instance = await this.startInstance(lines.join('\n'));
     if (this.isClosed) {
@@ -268,14 +327,35 @@ export abstract class TestServer<I extends Instance = Instance> implements Serve
     this.instance?.stop();
   }
 
-  restart(): Promise<void> {
+  /** Saves the data first. */
+  async stop(): Promise<void> {
+    this.resume();
+    this.perform({ kind: 'unreachable', isOn: false });
+    if (this.instance !== null) await this.withFreeConnection((runner) => runner.execute(['SAVE']));
+    this.kill();
+  }
+
+  restart(options: RestartOptions = {}): Promise<void> {
     return apiCall(async () => {
+      checkRestartOptions(options);
+      const former = this.setup;
+      const setup = Object.values(options).some((value) => value !== undefined)
+        ? await setupFor(this, options, this.random)
+        : former;
       this.reopen();
-      this.resume();
-      if (this.instance !== null) await this.withFreeConnection((runner) => runner.execute(['SAVE']));
-      this.kill();
-      await this.start();
+      await this.stop();
+      await this.startWith(setup).catch(async (error) => {
+        if (setup !== former) await this.startWith(former);
+        throw error;
+      });
     });
+  }
+
+  private async startWith(setup: Setup): Promise<void> {
+    const hasMoved = setup.port !== this.port;
+    this.setup = setup;
+    if (hasMoved) this.network.membersChanged();
+    await this.start();
   }
 
   /** Stops the server and discards its files, so that the next start is like the first. */
@@ -419,19 +499,42 @@ export abstract class TestServer<I extends Instance = Instance> implements Serve
 
   disturb(command: string, disturbance: Disturbance): void {
     checkDisturbance(command, disturbance);
-    this.running.disturb(command, disturbance);
+    accepted(this.running.perform({ kind: 'disturb', command, disturbance }));
   }
 
   startOutage(): void {
-    this.running.setOutage(true);
+    this.running.perform({ kind: 'outage', isOn: true });
   }
 
   endOutage(): void {
-    this.instance?.setOutage(false);
+    this.perform({ kind: 'outage', isOn: false });
   }
 
   clearDisturbances(): void {
-    this.instance?.clearDisturbances();
+    this.perform({ kind: 'clear' });
+  }
+
+  makeUnreachable(): void {
+    accepted(this.running.perform({ kind: 'unreachable', isOn: true }));
+  }
+
+  slowClients(latency: Latency): void {
+    this.network.slowClients([this], latency);
+  }
+
+  heal(scope?: HealScope): void {
+    this.network.heal(scope);
+  }
+
+  perform(action: NodeAction): Outcome {
+    const wasUnreachable = this.instance?.isUnreachable;
+    const outcome = this.instance?.perform(action) ?? {};
+    if (wasUnreachable && this.isActive) void this.onReturn?.();
+    return outcome;
+  }
+
+  get faults(): RunFaults {
+    return this.instance?.faults ?? NO_RUN_FAULTS;
   }
 
   relay<T>(target: T): Promise<Relayed<T>> {
@@ -439,12 +542,7 @@ export abstract class TestServer<I extends Instance = Instance> implements Serve
   }
 
   dropConnections(): Promise<number> {
-    return apiCall(() =>
-      this.withFreeConnection(async (runner) => {
-        const commands = (await applicationClients(runner)).map(({ id }) => ['CLIENT', 'KILL', 'ID', id]);
-        return (await executeAll(runner, commands)).filter((count) => count === 1).length;
-      }),
-    );
+    return apiCall(async () => accepted(this.running.perform({ kind: 'drop' })));
   }
 
   pause(): void {
@@ -475,6 +573,10 @@ export abstract class TestServer<I extends Instance = Instance> implements Serve
       const saved = this.snapshots.stateOf(snapshot);
       this.clock.advancedMs = saved.advancedMs;
       this.reopen();
+      if (!isSameSetup(saved.setup, this.setup)) {
+        await this.wipe();
+        this.setup = saved.setup;
+      }
       try {
         await this.revive();
         await this.snapshots.untilAbandonedRunEnds?.();
@@ -496,18 +598,22 @@ export abstract class TestServer<I extends Instance = Instance> implements Serve
   }
 
   async capture(): Promise<NodeSnapshot> {
-    if (this.running.isPaused)
-      throw new SextetError('UNSUPPORTED', `Cannot take a snapshot while ${this.address} is paused. Call resume().`);
+    if (this.running.isPaused || this.running.isUnreachable) {
+      const [state, cure] = this.downState;
+      throw new SextetError('UNSUPPORTED', `Cannot take a snapshot while ${this.address} is ${state}. Call ${cure}.`);
+    }
     const limits: CommandArgs[] = [];
     const { recorder } = this.running;
     const state = await this.withAdminConnection((runner) => captureState(runner, limits, recorder)).finally(() =>
       this.finish(limits),
     );
-    return { state, scripts: this.running.scripts ?? [], rdbFile: this.readFile(rdbFileName(this.options)) };
+    const rdbFile = this.readFile(rdbFileName(this.options));
+    return { setup: this.setup, state, scripts: this.running.scripts ?? [], rdbFile };
   }
 
   /** Makes the server answer commands again, whatever fault the test has injected. */
   async revive(): Promise<void> {
+    if (this.kind === 'standalone') this.heal(); // a cluster or a Sentinel group has healed its network
     this.clearDisturbances();
     this.instance?.unpauseClients();
     this.resume();

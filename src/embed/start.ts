@@ -39,7 +39,7 @@ export const startServer: typeof api.startServer = (options = {}) =>
   withCallerStack(() => {
     checkServerOptions(options);
     return whenWarm(options, (realHost) => {
-      const context = { realHost, clock: new VirtualClock(undefined, options.clock), reaches: () => true };
+      const context = { realHost, clock: new VirtualClock(undefined, options.clock) };
       return startWithData(new EmbeddedServer(context, options), options);
     });
   });

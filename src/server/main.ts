@@ -20,6 +20,7 @@ import { logStartup, readyLines, showLogo, warnIfOpen } from './banner.js';
 import { saveCodeCache } from './bundle/api.js';
 import { reportCrashes } from './crash.js';
 import { daemonize, StartReport, writePidFile } from './daemon.js';
+import { FaultFollower } from './faults/follower.js';
 import { enterNodeDirectory } from './start/home.js';
 import { followLauncher, lockNodeFiles, protectLaunchedNode } from './start/launcher.js';
 import { Restarter } from './start/restart.js';
@@ -94,11 +95,12 @@ async function start(
   const die = reportCrashes(log, () => beforeExit());
   logStartup(config, process.argv.length - 2, log);
   const host = new RealHost(log, config.file ?? '', locks);
-  const node = new Node(host, config);
+  const listeners: Server[] = [];
+  const faults = startup.home === undefined ? null : new FaultFollower(startup.home, host, listeners);
+  const node = faults?.createNode(config) ?? new Node(host, config);
   if (process.env.SEXTET_FORCE_COMPACTION === '1') node.forceCompaction();
   node.fatal = (reason) => die(new Error(decodeText(reason)));
   beforeExit = () => node.storage.aof.finish();
-  const listeners: Server[] = [];
   const restarter = new Restarter(
     node,
     host,
@@ -130,6 +132,7 @@ async function start(
     opened: (listener: Server) => void listeners.push(restarter.watch(listener)),
   };
   if (!(await openPorts(node, listenerDeps))) return process.exit(1);
+  faults?.start();
   announce(node, log);
   report.listening();
   loadData(node, host, log, () => {

@@ -7,7 +7,8 @@ import { arch, release, totalmem, type } from 'node:os';
 import { performance } from 'node:perf_hooks'; // faster than the global, which is a getter
 import { byteString, decodeText } from '../base/text.js';
 import type { Host, LinkEvents, LogSink, OomScores, ProcessInfo, StreamAddress, Timer } from '../base/host.js';
-import type { CertificateInfo, CertificateRole, WasmModule } from '../base/host.js';
+import type { NodeNetwork } from '../faults/node-network.js';
+import type { ByteLink, CertificateInfo, CertificateRole, WasmModule } from '../base/host.js';
 import { asFileError, attempt } from './file-error.js';
 import { RealFiles } from './files.js';
 import { loadLibrary } from './libraries.js';
@@ -28,6 +29,8 @@ export class RealHost implements Host {
   readonly oomScores?: OomScores;
   /** Set if the server supports TLS. */
   tls: Tls | null = null;
+  /** Set for a node of a launcher. */
+  network: NodeNetwork | null = null;
   /** A collection that finds no Immediate alive drops its hidden class, and deoptimizes the code that schedules one. */
   lastImmediate: unknown = null;
   private readonly pool = new Uint32Array(1024);
@@ -96,8 +99,13 @@ export class RealHost implements Host {
     return { cancel: () => clearInterval(timer) };
   }
 
-  /** Opens an outbound link. `tls` is used if the address requires encryption. */
-  connect(address: StreamAddress, events: LinkEvents, tls: Tls | null = this.tls): SocketLink {
+  connect(address: StreamAddress, events: LinkEvents): ByteLink {
+    const open = (watched: LinkEvents): ByteLink => this.openLink(address, watched);
+    return this.network === null ? open(events) : this.network.connect(address, events, open);
+  }
+
+  /** Opens an outbound link to which no fault applies. `tls` is used if the address requires encryption. */
+  openLink(address: StreamAddress, events: LinkEvents, tls: Tls | null = this.tls): SocketLink {
     const isSecure = address.isSecure === true && tls !== null;
     const open = isSecure ? (place: LinkTarget) => tls.connect(place) : openPlaintext;
     const watched: LinkEvents = {

@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import type { Redis } from 'ioredis';
 import { expect, onTestFinished, test } from 'vitest';
 import { ACTIONS } from '../../src/embed/control/actions.js';
-import { usageOf } from '../../src/embed/control/commands.js';
+import { usageOf } from '../../src/faults/words.js';
 import { startSentinel } from '../../src/embed/start.js';
 import { ioredis, startTestCluster, startTestServer } from './scenarios/helpers.js';
 
@@ -74,7 +74,8 @@ test.each([
   ['ADVANCE', 'wrong number of arguments'],
   ['KILL SOON 5', 'syntax error'],
   ['PAUSE', 'Add FOR'],
-  ['HEAL', 'needs a cluster'],
+  ['SETTLE', 'needs a cluster'],
+  ['PARTITION node-1', 'needs a cluster'],
   ['DISTURB GTE', "unknown command 'GTE'"],
 ])('SEXTET %s is rejected and has no effect', async (line, message) => {
   const client = ioredis(await startTestServer({ control: true }));

@@ -38,15 +38,16 @@ export const LAYERS: ReadonlyMap<string, Layer> = new Map([
   ['modules',     layer(true,  true,  'base resp slots client keyspace persistence scripting commands')],
   ['acl',         layer(true,  false, 'base resp commands')],
   ['node',        layer(true,  false, ALL_BELOW_NODE)],
+  ['faults',      layer(true,  false, 'base resp commands node')],
   ['proxy',       layer(true,  false, 'base resp slots client')],
   ['rest',        layer(true,  false, 'base')],
   ['sim',         layer(true,  false, `${ALL_BELOW_NODE} node proxy`)],
   ['lab',         layer(false, false, 'sim')], // only sim/playback, sim/lessons and sim/exercises
-  ['server',      layer(false, false, `${ALL_BELOW_NODE} node proxy rest`)],
+  ['server',      layer(false, false, `${ALL_BELOW_NODE} node faults proxy rest`)],
   ['deploy',      layer(false, false, 'base slots client node server')],
-  ['tools',       layer(false, false, `${ALL_BELOW_NODE} copy node sim server deploy`)],
-  ['embed',       layer(false, false, `${ALL_BELOW_NODE} node proxy server deploy tools`)],
-  ['cli',         layer(false, false, 'base client copy proxy deploy tools sim server embed')],
+  ['tools',       layer(false, false, `${ALL_BELOW_NODE} copy node faults sim server deploy`)],
+  ['embed',       layer(false, false, `${ALL_BELOW_NODE} node faults proxy server deploy tools`)],
+  ['cli',         layer(false, false, 'base client copy faults proxy deploy tools sim server embed')],
 ]);
 
 /** Directories that may import only part of what their layer allows. */

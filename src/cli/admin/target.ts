@@ -1,6 +1,7 @@
 /** Finds the deployment for subcommands that treat a data directory differently from other servers. */
 import { formatAddress } from '../../client/address.js';
 import type { Target } from '../../tools/admin/survey.js';
+import type { Location } from '../../tools/net/deployment.js';
 import { entryOf } from '../../tools/net/entry.js';
 import { LOCALHOST } from '../../deploy/ports.js';
 import { UserError } from '../../tools/user-error.js';
@@ -45,7 +46,9 @@ export async function targetOf(
     return localTarget(dir, root);
   }
   const owner = named && (await findOwner(named.addresses, options));
-  return owner ?? findEntry(locationOf(await resolveServer(named, options, root, { prefersCluster: true })));
+  if (owner) return owner;
+  const location = locationOf(await resolveServer(named, options, root, { prefersCluster: true }));
+  return findEntry(named === null ? asOwn(location) : location);
 }
 
 /** Returns the deployment of a node that is given by its address, name or ID, and the reference for `findNode`. */
@@ -65,6 +68,11 @@ export async function targetOfNode(
   if (own === null || /^\d+$/.test(node)) return { target, reference: node };
   const { address } = await endpointOf(await withKnownSettings(own, options));
   return { target, reference: formatAddress(address) };
+}
+
+/** For the servers of `sextet exec`, whose faults are meant for applications. */
+export function asOwn(location: Location): Location {
+  return { ...location, credentials: { ...location.credentials, hasService: true } };
 }
 
 export async function refuseStopped(target: Target, root: string): Promise<void> {

@@ -13,6 +13,7 @@ import { formatAddress } from '../../client/address.js';
 import type { ClusterDirectory } from '../../tools/up/cluster-directory.js';
 import { addressOfMember, beforeMove, hasMoved } from '../../tools/up/moved-nodes.js';
 import { profileOf } from '../../tools/up/own-like.js';
+import { printable } from '../key-text.js';
 
 export interface Status {
   /** The data directory or the address that was queried. */
@@ -31,6 +32,8 @@ export interface Status {
   readonly proxy?: LocalProxy;
   readonly rest?: RestStatus;
   readonly drift?: Drift;
+  /** The injected faults that are in force, other than pauses. */
+  readonly faults?: readonly string[];
   /** Advice that only the text form shows. */
   readonly notes?: readonly string[];
 }
@@ -64,6 +67,14 @@ export function withNodeChanges(status: Status, dir: ClusterDirectory): Status {
       return `${member.name} has moved from ${home}, and returns there after "down" and "up".`;
     });
   return { ...status, nodes, ...(moves.length > 0 && { notes: [...(status.notes ?? []), ...moves] }) };
+}
+
+/** The faults come first, because they may be the cause of every other problem. */
+export function withFaults(status: Status, faults: readonly string[], healCommand: string): Status {
+  if (faults.length === 0) return status;
+  const lines = faults.map((line) => `\n    ${printable(line)}`).join('');
+  const problems = [`Faults are in force, until "${healCommand}":${lines}`, ...status.problems];
+  return { ...status, faults, problems, lacksOnlyLinks: false, state: status.state === 'down' ? 'down' : 'degraded' };
 }
 
 export function statusOf(dir: string, survey: Survey): Status {
@@ -113,7 +124,8 @@ export function statusText(status: Status, terminal: Terminal, upCommand: string
   if (status.notes) parts.push(`\n  ${status.notes.join('\n  ')}`);
   if (!isHealthy) parts.push(`\n${firstFew(status.problems)}`);
   const hasStoppedSentinel = status.sentinels?.some(({ state }) => state === 'unreachable');
-  const isStopped = (node: NodeRow) => node.line === null && !node.hasLeft && !node.isPaused && isLocalNode(node);
+  const isStopped = (node: NodeRow) =>
+    node.line === null && !node.hasLeft && !node.isPaused && isLocalNode(node) && !(status.faults && node.pid);
   if (upCommand !== null && (hasStoppedSentinel || status.nodes.some(isStopped)))
     parts.push(`\n  Run "${upCommand}" to restart the stopped nodes.`);
   else if (proxy?.running === false) parts.push(`\n  Run "${upCommand}" to restart the proxy.`);
@@ -121,7 +133,7 @@ export function statusText(status: Status, terminal: Terminal, upCommand: string
 }
 
 export function statusJson(
-  { dir, state, isStandalone, isRemoved, slotsCovered, problems, nodes, sentinels, proxy, rest, drift }: Status,
+  { dir, state, isStandalone, isRemoved, slotsCovered, problems, nodes, sentinels, proxy, rest, drift, faults }: Status,
   isLocal: boolean,
 ): object {
   return {
@@ -130,6 +142,7 @@ export function statusJson(
     state,
     slotsCovered,
     problems,
+    ...(faults && { faults }),
     ...drift,
     ...(sentinels && { sentinels }),
     ...(proxy && { proxy }),

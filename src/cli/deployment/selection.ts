@@ -86,9 +86,11 @@ export interface Source<Options> {
 
 /** The commands that take names among their arguments. In the others, an argument may be a path. */
 const TAKES_NAMES = new Set(
-  'up down reset status env logs exec node cli doctor add-node remove-node rebalance failover lab proxy'.split(' '),
+  'up down reset status env logs exec node fault cli doctor add-node remove-node rebalance failover lab proxy'.split(
+    ' ',
+  ),
 );
-const TAKES_SEVERAL = new Set(['up', 'down', 'reset', 'status', 'env', 'logs', 'exec']);
+const TAKES_SEVERAL = new Set(['up', 'down', 'reset', 'status', 'env', 'logs', 'exec', 'fault']);
 
 export function selectionOf<Options extends object>(options: Options): Selection<Options> | undefined {
   return (options as { [SELECTION]?: Selection<Options> })[SELECTION];

@@ -106,6 +106,9 @@ async function start(
     ...given({ acceptFile: plan.checkAcceptFile }),
   };
   const primary = await sextet.startServer({ ...common, port: ports?.[0] ?? 0, rest, checkCluster });
+  const members = [primary as TestServer];
+  const { network } = members[0]!;
+  network.members = () => members;
   try {
     const { rdb: _, seed: __, ...empty } = common;
     for (let i = 1; i < shape.nodes; i++) {
@@ -116,6 +119,7 @@ async function start(
         port: ports?.[i] ?? 0,
       });
       replicas.push(replica);
+      members.push(Object.assign(replica as TestServer, { name: `node-${i + 1}`, network }));
       // The user may have renamed INFO, or denied it to the default user.
       const info = () =>
         (replica as TestServer).withAdminConnection((runner) => runner.execute(['INFO', 'replication']));

@@ -43,5 +43,6 @@ export function execVariables(
     SEXTET_EXEC_URLS: deployments.map(urlOf).join(' '),
     SEXTET_EXEC_NAMES: plans.flatMap(({ name }) => name ?? []).join(' ') || undefined,
     SEXTET_EXEC_CA: caFile,
+    SEXTET_EXEC_CONTROL: undefined, // that of an outer `exec`
   };
 }

@@ -12,11 +12,10 @@ import type { Node } from '../../node/node.js';
 import type { Request } from '../../resp/request.js';
 import { SCRIPT_FLAG } from '../../scripting/shebang.js';
 import { ANY_SLOT, keySlot, slotOfPattern } from '../../slots/key-slot.js';
-import { DelayedConnection } from '../in-process/delayed-connection.js';
-import { DirectClient } from '../in-process/direct-client.js';
 import type { Findings } from './findings.js';
 import { type Key, type Kind, type Occurrence, reportedName } from './kinds.js';
 import { Pipelines } from './pipelines.js';
+import { isApplication } from '../../faults/disturbed-node.js';
 
 const MAX_KEY_BYTES = 1024;
 const UNSUPPORTED = /^(swapdb|replicaof|slaveof|failover)$/;
@@ -66,7 +65,8 @@ export class Inspector {
   afterCommand(request: Request, client: Client): void {
     const { caller, runningRequest } = this.node.scripting;
     if (!client.isScript) this.declared = null;
-    if (!isApplication(client.isScript ? caller : client)) return;
+    const sender = client.isScript ? caller : client;
+    if (sender === null || !isApplication(sender)) return;
     const keys = this.keysOf(request);
     if (client.isScript) this.inspectScriptKeys(runningRequest!, keys);
     else {
@@ -178,12 +178,6 @@ export class Inspector {
     findRoutedArguments(this.node.table.commands[request.command]!, request, positions);
     return Array.from(positions.at.subarray(0, positions.count), (i) => keyAt(request, i));
   }
-}
-
-/** False for the AOF, the primary and the connections of the embedded API. */
-function isApplication(client: Client | null): boolean {
-  const link = client?.link;
-  return link instanceof DelayedConnection && !(link.link instanceof DirectClient) && !client?.fromPrimary;
 }
 
 function reachesOneNode(name: string, request: Request): boolean {

@@ -1,48 +1,39 @@
 /**
  * The subcommands of SEXTET. Each row parses its arguments and calls the embedded API, so that a test in any language
- * has the same controls as a test in JavaScript.
+ * has the same controls as a test in JavaScript. The rows for faults are those of `sextet fault`.
  *
- * A node is named by `host:port`, its port or its ID. Where it is optional, the default is the node that received the
- * command.
+ * Where a node is optional, the default is the node that received the command.
  */
 import { formatAddress } from '../../client/address.js';
+import { FAULT_WORDS, type Fault, type WordRow, Words } from '../../faults/words.js';
 import { SextetError } from '../error.js';
-import type { Cluster, ClusterNode, Disturbance, SentinelDeployment, SentinelMember, Server } from '../public.js';
 import type { EmbeddedServer } from '../in-process/server.js';
+import type { Cluster, ClusterNode, SentinelDeployment, Server } from '../public.js';
+import { injectFault, memberNamed } from './faults.js';
 
 export interface ControlTarget {
   /** The server that received the command. */
-  readonly server: Server;
+  readonly server: EmbeddedServer;
   /** The cluster or Sentinel group that the server belongs to. */
   readonly group: Cluster | SentinelDeployment | null;
-}
-
-/** What a cluster and a Sentinel group have in common. Each rejects a member of another group. */
-interface Network {
-  settle(): Promise<void>;
-  partition(...groups: readonly (readonly SentinelMember[])[]): void;
-  cut(from: SentinelMember, to: SentinelMember): void;
-  heal(): void;
 }
 
 /** `undefined` stands for OK. */
 export type ControlResult = undefined | number | string | readonly string[];
 
-type Action = (args: Arguments) => unknown;
-
-class Arguments {
-  private next = 0;
-
+class Arguments extends Words {
   constructor(
-    private readonly words: readonly Buffer[],
-    private readonly target: ControlTarget,
-  ) {}
+    words: readonly Buffer[],
+    readonly target: ControlTarget,
+  ) {
+    super(words);
+  }
 
   get all(): Server | Cluster | SentinelDeployment {
     return this.target.group ?? this.target.server;
   }
 
-  get network(): Network {
+  get group(): Cluster | SentinelDeployment {
     if (this.target.group !== null) return this.target.group;
     throw new SextetError('UNSUPPORTED', 'This subcommand needs a cluster or a Sentinel group');
   }
@@ -53,102 +44,25 @@ class Arguments {
     throw new SextetError('UNSUPPORTED', 'This subcommand needs a cluster');
   }
 
-  private get servers(): readonly Server[] {
-    const { all } = this;
-    if ('nodes' in all) return all.nodes;
-    return 'sentinels' in all ? all.servers : [all];
-  }
-
-  get isAtEnd(): boolean {
-    return this.next === this.words.length;
-  }
-
-  bytes(): Buffer {
-    const word = this.words[this.next++];
-    if (word === undefined) throw syntaxError();
-    return word;
-  }
-
-  text(): string {
-    return this.bytes().toString();
-  }
-
-  integer(): number {
-    const text = this.text();
-    if (!/^\d{1,15}$/.test(text)) throw new SextetError('INVALID_ARGUMENT', 'value is not an integer or out of range');
-    return Number(text);
-  }
-
-  /** Consumes the next argument if it is this keyword. */
-  accepts(keyword: string): boolean {
-    const isNext = this.words[this.next]?.toString().toUpperCase() === keyword;
-    if (isNext) this.next++;
-    return isNext;
-  }
-
-  choice<Word extends string>(...words: readonly Word[]): Word {
-    const word = words.find((each) => this.accepts(each.toUpperCase()));
-    if (word === undefined) throw syntaxError();
-    return word;
-  }
-
   node(): ClusterNode {
-    return named(this.cluster.nodes, this.text());
-  }
-
-  /** Reads the name of any server. */
-  member(): Server {
-    return named(this.servers, this.text());
-  }
-
-  /** Reads the name of any server or sentinel. */
-  peer(name = this.text()): SentinelMember {
-    const { all } = this;
-    return named([...this.servers, ...('sentinels' in all ? all.sentinels : [])], name);
-  }
-
-  /** Reads `[NODE node]`. The default is every running server. */
-  chosen(): readonly Server[] {
-    return this.accepts('NODE') ? [this.member()] : this.servers.filter(({ isRunning }) => isRunning);
-  }
-
-  /** Reads `[node] [FOR milliseconds]`, which must be the last arguments. */
-  downtime(): { server: Server; forMs: number | null } {
-    const server = this.words.length % 2 === 1 ? this.member() : this.target.server;
-    return this.last({ server, forMs: this.accepts('FOR') ? this.integer() : null });
-  }
-
-  /** Reads `[node]`, which must be the last argument. */
-  server(): Server {
-    return this.last(this.isAtEnd ? this.target.server : this.member());
-  }
-
-  last<T>(value: T): T {
-    if (!this.isAtEnd) throw syntaxError();
-    return value;
+    const { nodes } = this.cluster;
+    const member: unknown = memberNamed(this.target.server.network, this.text());
+    return nodes.find((node) => node === member)!;
   }
 }
 
+type Action = WordRow<(args: Arguments) => unknown>;
+
 // biome-ignore format: a table
-export const ACTIONS: readonly (readonly [name: string, arity: number, syntax: string, summary: string, run: Action])[] = [
+export const ACTIONS: readonly Action[] = [
   ['advance',      3,  'milliseconds:integer', 'Advances the clock.', (a) => a.all.advance(a.integer())],
   ['snapshot',     2,  '',                     'Saves the state for RESTORE.', async (a) => (await a.all.snapshot()).keyCount],
   ['restore',      2,  '',                     'Restores the latest snapshot, or the state at start-up.', (a) => a.all.restore()],
-  ['startoutage',  -2, 'NODE=node?',           'Disconnects clients at every command except SEXTET and the login.', startOutage],
-  ['endoutage',    -2, 'NODE=node?',           'Ends an outage.', endOutage],
-  ['kill',         -2, 'node? FOR=milliseconds:integer?', 'Simulates a crash. With FOR, the server restarts after that real time.', kill],
-  ['restart',      -2, 'node?',                'Restarts a server, which keeps its data if it is running.', (a) => a.server().restart()],
-  ['pause',        -2, 'node? FOR=milliseconds:integer?', 'Freezes a server. With FOR, it resumes after that real time.', pause],
-  ['resume',       3,  'node',                 'Resumes a paused node.', (a) => a.member().resume()],
-  ['drop',         -2, 'NODE=node?',           'Closes the connections of all other clients.', drop],
-  ['disturb',      -3, 'command NODE=node? ERROR=message? DELAY=milliseconds:integer? TIMES=count:integer? KEY=pattern:pattern? SKIP=calls:integer? DROP=request-or-reply? SILENCE?', 'Makes the next calls of a command fail, reply late or lose the connection.', disturb],
-  ['settle',       2,  '',                     'Advances the clock until the cluster or Sentinel group has settled.', (a) => a.network.settle()],
+  ...FAULT_WORDS.map(([name, arity, syntax, summary, parse]): Action => [name, arity, syntax, summary, (a) => inject(a.last(parse(a)), a)]),
+  ['settle',       2,  '',                     'Advances the clock until the cluster or Sentinel group has settled.', (a) => a.group.settle()],
   ['primary',      3,  'keyname',              "Returns the address of a key's primary.", (a) => formatAddress(a.cluster.primaryOf(a.bytes()))],
   ['replicas',     3,  'node',                 "Returns the addresses of a primary's replicas.", (a) => a.cluster.replicasOf(a.node()).map(formatAddress)],
   ['failover',     3,  'node',                 'Promotes a replica and waits for the cluster to settle.', (a) => a.cluster.failover(a.node())],
-  ['partition',    -3, 'group*',               'Partitions the network. A group is a comma-separated list of nodes.', partition],
-  ['cut',          4,  'from to',              'Blocks the connections that one node opens to another.', (a) => a.network.cut(a.peer(), a.peer())],
-  ['heal',         2,  '',                     'Removes all partitions and cuts.', (a) => a.network.heal()],
   ['moveslot',     4,  'keyname node',         "Migrates a key's slot to another primary.", (a) => a.cluster.moveSlot(a.bytes(), a.node())],
   ['halfmoveslot', 4,  'keyname node',         "Starts migrating a key's slot, which causes ASK redirections.", (a) => a.cluster.halfMoveSlot(a.bytes(), a.node())],
   ['addnode',      -2, 'REPLICAOF=node?',      'Adds a node and returns its address.', addNode],
@@ -164,87 +78,31 @@ export async function runControlCommand(
   return (await run(new Arguments(words, target))) as ControlResult;
 }
 
-function startOutage(args: Arguments): void {
-  const { all } = args;
+/** A client has only the server's port, so a fault must leave it a way to end that fault. */
+function inject(fault: Fault, { all, target: { server } }: Arguments): Promise<number | undefined> {
+  const isOutage = fault.kind === 'action' && fault.action.kind === 'outage' && fault.action.isOn;
   // The proxy greets a node with PING, so it would hold every request, including the one that ends the outage.
-  if (args.isAtEnd && 'proxy' in all && all.proxy !== undefined)
+  if (isOutage && fault.node === null && 'proxy' in all && all.proxy !== undefined)
     throw new SextetError(
       'UNSUPPORTED',
       'The proxy could not deliver ENDOUTAGE. Name one node with NODE, and send both commands directly to a node.',
     );
-  for (const server of args.last(args.chosen())) server.startOutage();
-}
-
-function endOutage(args: Arguments): void {
-  for (const server of args.last(args.chosen())) server.endOutage();
-}
-
-function kill(args: Arguments): void {
-  const { server, forMs } = args.downtime();
-  if (forMs === null && server === args.all)
-    (server as EmbeddedServer).warn(
+  const isFinal = 'forMs' in fault && fault.forMs === null && server === all && isMeant(server, fault.node);
+  if (isFinal && fault.kind === 'pause')
+    throw new SextetError('INVALID_ARGUMENT', 'A paused server cannot receive RESUME. Add FOR and a duration.');
+  if (isFinal)
+    server.warn(
       'SEXTET KILL has stopped the server, and no client can restart it. Use SEXTET STARTOUTAGE and ENDOUTAGE, or KILL FOR.',
     );
-  server.kill();
-  if (forMs !== null) recoverAfter(server, forMs);
+  if (fault.kind === 'unreachable' && isMeant(server, fault.node)) server.instance?.spareControllers();
+  return injectFault(fault, server);
 }
 
-function pause(args: Arguments): void {
-  const { server, forMs } = args.downtime();
-  if (forMs === null && server === args.all)
-    throw new SextetError('INVALID_ARGUMENT', 'A paused server cannot receive RESUME. Add FOR and a duration.');
-  server.pause();
-  if (forMs !== null) recoverAfter(server, forMs);
-}
-
-/** No client waits for the restart, so its failure goes to the server's log. */
-function recoverAfter(target: Server, ms: number): void {
-  const server = target as EmbeddedServer; // only in-process servers have the SEXTET command
-  server.recoverAfter(ms, ({ message }) => server.warn(`Cannot restart after KILL: ${message}`));
-}
-
-/** A paused server would not answer until it resumes, so it keeps its clients. */
-async function drop(args: Arguments): Promise<number> {
-  const servers = args.last(args.chosen()).filter((server) => !server.isRunning || (server as EmbeddedServer).isActive);
-  const counts = await Promise.all(servers.map((server) => server.dropConnections()));
-  return counts.reduce((sum, count) => sum + count, 0);
-}
-
-function disturb(args: Arguments): void {
-  const command = args.text();
-  let servers = args.chosen();
-  const disturbance: { -readonly [Name in keyof Disturbance]: Disturbance[Name] } = {};
-  while (!args.isAtEnd) {
-    if (args.accepts('NODE')) servers = [args.member()];
-    else if (args.accepts('ERROR')) disturbance.error = args.text();
-    else if (args.accepts('DELAY')) disturbance.delayMs = args.integer();
-    else if (args.accepts('TIMES')) disturbance.times = args.integer();
-    else if (args.accepts('SKIP')) disturbance.skip = args.integer();
-    else if (args.accepts('DROP')) disturbance.drop = args.choice('request', 'reply');
-    else if (args.accepts('SILENCE')) disturbance.silence = true;
-    else if (args.accepts('KEY')) disturbance.key = args.text();
-    else throw syntaxError();
-  }
-  for (const server of servers) server.disturb(command, disturbance);
-}
-
-function partition(args: Arguments): void {
-  const groups: string[][] = [];
-  while (!args.isAtEnd) groups.push(args.text().split(','));
-  args.network.partition(...groups.map((names) => names.map((name) => args.peer(name))));
+function isMeant(server: EmbeddedServer, name: string | null): boolean {
+  return name === null || memberNamed(server.network, name) === server;
 }
 
 async function addNode(args: Arguments): Promise<string> {
   const options = args.last(args.accepts('REPLICAOF') ? { replicaOf: args.node() } : {});
   return formatAddress(await args.cluster.addNode(options));
-}
-
-function named<Member extends SentinelMember & { id?: string }>(members: readonly Member[], name: string): Member {
-  const member = members.find((each) => [formatAddress(each), String(each.port), each.id].includes(name));
-  if (member === undefined) throw new SextetError('INVALID_ARGUMENT', `Unknown node '${name}'`);
-  return member;
-}
-
-function syntaxError(): SextetError {
-  return new SextetError('INVALID_ARGUMENT', 'syntax error');
 }

@@ -16,6 +16,7 @@ import type { Node } from '../../node/node.js';
 import { ReplyWriter } from '../../resp/writer.js';
 import { realImmediate } from '../../server/real-timers.js';
 import { ACTIONS, type ControlResult } from './actions.js';
+import { usageOf } from '../../faults/words.js';
 
 export type RunControl = (name: string, args: readonly Buffer[]) => Promise<ControlResult>;
 
@@ -59,19 +60,9 @@ export function controlGroup(host: ControlHost, run: RunControl): CommandGroup {
   return { name: 'server', rows, docs: () => rows.map(([name]): DocRow => [name, 'O(1)', syntaxOf(name)]) };
 }
 
-/** Converts the notation of COMMAND DOCS to that of a HELP reply. */
-export function usageOf(name: string, syntax: string): string {
-  const usage = syntax
-    .replace(/:\w+/g, '')
-    .replace(/(\S+)\?/g, '[$1]')
-    .replace(/(\w+)\*/g, '$1 [$1 ...]')
-    .replaceAll('=', ' ');
-  return `${name.toUpperCase()} ${usage.replace('keyname', 'key')}`.trim();
-}
-
 const help: Handler = (_request, reply) =>
   reply.lines([
-    'SEXTET <subcommand> [<arg> ...]. A node is host:port, a port or a node ID. Subcommands are:',
+    'SEXTET <subcommand> [<arg> ...]. A node is host:port, a port, a node ID or a name. Subcommands are:',
     ...ACTIONS.flatMap(([name, , syntax, summary]) => [usageOf(name, syntax), `    ${summary}`]),
   ]);
 

@@ -12,7 +12,7 @@ import { CRON_MS } from '../../node/connections/resp-server.js';
 import { slotOf } from '../cluster.js';
 import { viewOf } from '../cluster-report.js';
 import type { EmbeddedCluster, EmbeddedNode } from '../in-process/cluster.js';
-import { linkOf } from '../in-process/disturbed-node.js';
+import { linkOf } from '../../faults/disturbed-node.js';
 import type { SeenCommand } from './commands.js';
 import type { Injector, Site } from './run.js';
 import type { Target } from './target.js';

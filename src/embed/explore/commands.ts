@@ -4,7 +4,7 @@ import { FLAG } from '../../commands/row.js';
 import type { Client } from '../../node/client.js';
 import { hiddenArguments, REDACTED } from '../../node/diagnosis/redaction.js';
 import type { Request } from '../../resp/request.js';
-import type { DisturbedNode } from '../in-process/disturbed-node.js';
+import type { InProcessNode } from '../in-process/node.js';
 import { characterStart, showBytes } from './bytes.js';
 import type { VolatileKey } from './schedule/keys.js';
 
@@ -47,23 +47,23 @@ const MAX_SHOWN_BYTES = 40;
 const MAX_SHOWN_KEY_BYTES = 100;
 const DIGEST_LENGTH = 6;
 
-function nameOf(node: DisturbedNode, request: Request): string {
+function nameOf(node: InProcessNode, request: Request): string {
   // A client may try a subcommand that the profile lacks, such as CLIENT SETINFO.
   return node.table.commands[request.command]?.name ?? showArgument(request.bytes(0)).toLowerCase();
 }
 
-export function isApplicationCommand(node: DisturbedNode, request: Request, client: Client): boolean {
+export function isApplicationCommand(node: InProcessNode, request: Request, client: Client): boolean {
   const name = nameOf(node, request);
   return client.migration === null && ![HANDSHAKE, SCRIPT_CACHE, INTERNAL].some((names) => names.test(name));
 }
 
 /** True if the reply would be NOSCRIPT, after which clients send the script and try again. */
-export function lacksScript(node: DisturbedNode, request: Request, client: Client): boolean {
+export function lacksScript(node: InProcessNode, request: Request, client: Client): boolean {
   if (client.transaction !== null || !node.isWellFormed(request)) return false;
   return nameOf(node, request).startsWith('evalsha') && node.scripting.knownScript(request, 1) === null;
 }
 
-export function recordOf(node: DisturbedNode, request: Request, client: Client): SeenCommand {
+export function recordOf(node: InProcessNode, request: Request, client: Client): SeenCommand {
   const name = nameOf(node, request);
   const requests = name === 'exec' ? (client.transaction?.queued ?? []) : [request];
   const keys = requests.flatMap((each) => node.keysOf(each)).map((key) => Buffer.from(key));
@@ -80,7 +80,7 @@ export function recordOf(node: DisturbedNode, request: Request, client: Client):
   };
 }
 
-function showCommand(node: DisturbedNode, request: Request, name: string, keys: readonly Buffer[]): string {
+function showCommand(node: InProcessNode, request: Request, name: string, keys: readonly Buffer[]): string {
   const hidden = hiddenArguments(name, request, (directive) => node.config.isSecret(directive));
   const words = Array.from({ length: Math.min(request.argc, MAX_SHOWN_ARGUMENTS) }, (_, i) => {
     const bytes = request.bytes(i);

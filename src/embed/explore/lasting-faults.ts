@@ -10,7 +10,7 @@
 import { CRON_MS } from '../../node/connections/resp-server.js';
 import { slotOf } from '../cluster.js';
 import type { EmbeddedCluster, EmbeddedNode } from '../in-process/cluster.js';
-import type { DisturbedNode } from '../in-process/disturbed-node.js';
+import type { InProcessNode } from '../in-process/node.js';
 import type { EmbeddedServer } from '../in-process/server.js';
 import { FIXED_LAYOUT, failBack, NO_REPLICAS, ONE_PRIMARY, shardOf, targetFor } from './cluster-faults.js';
 import type { Injector, Run, Site } from './run.js';
@@ -32,7 +32,7 @@ type Step = (() => Promise<void>) | number;
 
 export function restart(target: Target): Injector {
   const { cluster } = target;
-  const serverOf = (node: DisturbedNode): EmbeddedServer =>
+  const serverOf = (node: InProcessNode): EmbeddedServer =>
     target.servers.find(({ context }) => context === node.host.context)!;
   const restartFor = (downMs: number, run: Run, server: EmbeddedServer): Promise<void> => {
     const stop = async (): Promise<void> => {

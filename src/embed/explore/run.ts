@@ -3,7 +3,8 @@ import type { Client } from '../../node/client.js';
 import type { Request } from '../../resp/request.js';
 import { realMonotonicMs } from '../../server/real-timers.js';
 import { within } from '../../tools/wait.js';
-import { type DisturbedNode, postpone, type RequestFilter } from '../in-process/disturbed-node.js';
+import { postpone } from '../../faults/disturbed-node.js';
+import type { InProcessNode, RequestFilter } from '../in-process/node.js';
 import { nextIteration } from '../in-process/virtual-clock.js';
 import { isApplicationCommand, lacksScript, recordOf, type SeenCommand } from './commands.js';
 import { OpeningFinder } from './schedule/openings.js';
@@ -14,7 +15,7 @@ export const MAX_COMMANDS = 1000;
 /** The request at which a fault is injected. */
 export interface Site {
   readonly run: Run;
-  readonly node: DisturbedNode;
+  readonly node: InProcessNode;
   readonly client: Client;
   readonly command: SeenCommand;
   /** Valid only during the call of `inject`. */
@@ -23,7 +24,7 @@ export interface Site {
 
 /** Where and when the first request of a run arrived, even if it was part of a handshake. */
 export interface FirstRequest {
-  readonly node: DisturbedNode;
+  readonly node: InProcessNode;
   readonly afterMs: number;
 }
 
@@ -61,7 +62,7 @@ export class Run {
   onEnd: () => void = () => {};
   private readonly beganAt = realMonotonicMs();
   /** Set once the function counts as crashed. Takes all of its further commands. */
-  afterCrash: ((node: DisturbedNode, client: Client) => false) | null = null;
+  afterCrash: ((node: InProcessNode, client: Client) => false) | null = null;
   private readonly openings = new OpeningFinder();
   private isOver = false;
   private onFunctionEnd: () => void = () => {};
@@ -72,7 +73,7 @@ export class Run {
   private pendingChanges = 0;
   private changesMs = 0;
   private readonly inHandshake = new WeakSet<Client>();
-  private readonly postponed = new Map<Client, DisturbedNode>();
+  private readonly postponed = new Map<Client, InProcessNode>();
   /** The client that `resume` is serving, and what to do before its first request, which is already counted. */
   private resumed: { readonly client: Client; before: (() => void) | null } | null = null;
 

@@ -11,7 +11,7 @@
 import type { Client } from '../../node/client.js';
 import type { Request } from '../../resp/request.js';
 import { executeAll } from '../connection.js';
-import type { DisturbedNode } from '../in-process/disturbed-node.js';
+import type { InProcessNode } from '../in-process/node.js';
 import type { EmbeddedServer } from '../in-process/server.js';
 import { lacksScript } from './commands.js';
 
@@ -30,7 +30,7 @@ export class ScriptCaches {
     this.pinned = this.toKeep(servers);
   }
 
-  observe(server: EmbeddedServer, node: DisturbedNode, request: Request, client: Client): void {
+  observe(server: EmbeddedServer, node: InProcessNode, request: Request, client: Client): void {
     if (lacksScript(node, request, client)) this.refused.add(client);
     const name = node.table.commands[request.command]?.name;
     if ((name !== 'eval' && name !== 'eval_ro') || !node.isWellFormed(request) || this.refused.delete(client)) return;

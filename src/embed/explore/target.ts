@@ -1,7 +1,7 @@
 /** The server or cluster of a search: shows its requests to each run, and takes it back to its first state. */
 import { SextetError } from '../error.js';
 import { EmbeddedCluster } from '../in-process/cluster.js';
-import type { RequestFilter } from '../in-process/disturbed-node.js';
+import type { RequestFilter } from '../in-process/node.js';
 import type { LastingFault } from '../in-process/lasting-fault.js';
 import { EmbeddedServer } from '../in-process/server.js';
 import { nextIteration } from '../in-process/virtual-clock.js';

@@ -12,17 +12,7 @@ import { TestCluster } from '../cluster.js';
 import type { TestClusterNode } from '../cluster-node.js';
 import type { CommandArgs } from '../connection.js';
 import { nodeOptionsOf } from '../options.js';
-import type {
-  BufferReply,
-  ClusterNode,
-  ClusterOptions,
-  Data,
-  KeyType,
-  NodeState,
-  Reply,
-  ServerOptions,
-} from '../public.js';
-import { checkArgument, rule } from '../validate.js';
+import type { BufferReply, ClusterOptions, Data, KeyType, NodeState, Reply, ServerOptions } from '../public.js';
 import { type LastingFault, undisturbedBy } from './lasting-fault.js';
 import { EmbeddedServer } from './server.js';
 import { VirtualClock } from './virtual-clock.js';
@@ -31,14 +21,9 @@ import { VirtualClock } from './virtual-clock.js';
 const STEPS_PER_NODE_TIMEOUT = 20;
 /** The default value of `cluster-node-timeout`. */
 const NODE_TIMEOUT_MS = 15_000;
-const GROUP = rule('an array of nodes', Array.isArray);
 
 export class EmbeddedNode extends EmbeddedServer implements TestClusterNode {
-  protected override readonly kind = 'cluster';
-  group = 0;
-  /** The nodes that `cut` has made unreachable from this node, even if they are in the same partition. */
-  readonly cutFrom = new Set<ClusterNode>();
-  busPort = 0;
+  override readonly kind = 'cluster';
   readonly adminPassword = null;
 
   constructor(
@@ -47,12 +32,7 @@ export class EmbeddedNode extends EmbeddedServer implements TestClusterNode {
     realHost: RealHost,
     options: ClusterOptions,
   ) {
-    const context = { realHost, cluster, clock: cluster.clock, reaches: (port: number) => cluster.reaches(this, port) };
-    super(context, nodeOptionsOf(options));
-  }
-
-  protected override get extraConfig(): readonly string[] {
-    return [`cluster-port ${this.busPort}`];
+    super({ realHost, cluster, clock: cluster.clock }, nodeOptionsOf(options));
   }
 
   writeNodesConf(nodesConf: string): void {
@@ -168,7 +148,7 @@ export class EmbeddedCluster extends TestCluster<EmbeddedNode> {
   }
 
   protected override createServer(options: ServerOptions): EmbeddedServer {
-    return new EmbeddedServer({ realHost: this.realHost, clock: this.clock, reaches: () => true }, options);
+    return new EmbeddedServer({ realHost: this.realHost, clock: this.clock }, options);
   }
 
   protected override advanceClock(ms: number): Promise<void> {
@@ -185,34 +165,5 @@ export class EmbeddedCluster extends TestCluster<EmbeddedNode> {
 
   protected override pollEvery(ms: number, poll: () => void): Timer {
     return this.clock.every(ms, poll);
-  }
-
-  partition(...groups: readonly (readonly ClusterNode[])[]): void {
-    for (const group of groups) checkArgument('A group of partition()', group, GROUP);
-    const members = groups.map((group) => group.map((node) => this.ownNode(node)));
-    for (const node of this.nodes) {
-      node.group = 0;
-      node.cutFrom.clear();
-    }
-    for (const [i, group] of members.entries()) for (const node of group) node.group = i + 1;
-    for (const node of this.nodes) node.networkChanged();
-  }
-
-  cut(from: ClusterNode, to: ClusterNode): void {
-    this.ownNode(from).cutFrom.add(this.ownNode(to));
-    this.ownNode(from).networkChanged();
-  }
-
-  heal(): void {
-    this.partition();
-  }
-
-  reaches(from: EmbeddedNode, port: number): boolean {
-    const to = this.nodes.find((node) => node.port === port || node.busPort === port);
-    return to !== undefined && this.canConnect(from, to);
-  }
-
-  protected override canConnect(from: EmbeddedNode, to: EmbeddedNode): boolean {
-    return to.group === from.group && !from.cutFrom.has(to);
   }
 }

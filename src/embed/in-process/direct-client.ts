@@ -4,6 +4,7 @@
  */
 import Denque from 'denque';
 import { User } from '../../acl/user.js';
+import type { Opener } from '../../faults/openers.js';
 import type { BaseClient, Connection } from '../../node/connections/base-client.js';
 import type { RespServer } from '../../node/connections/resp-server.js';
 import { type Reply as RawReply, ReplyError, ReplyReader } from '../../resp/reply-reader.js';
@@ -12,8 +13,8 @@ import { decodeReply } from '../decode-reply.js';
 import type { Reply } from '../public.js';
 import type { CommandArgs } from '../connection.js';
 
-/** A node or a sentinel. Only a node has faults that an admin must bypass. */
-type AnyServer = RespServer<BaseClient, unknown> & { acceptUndisturbed?(link: Connection): BaseClient | null };
+/** A node or a sentinel. */
+type AnyServer = RespServer<BaseClient, unknown>;
 
 interface PendingRequest {
   resolve(reply: RawReply): void;
@@ -34,6 +35,7 @@ export class DirectClient implements Connection {
   readonly kind = 'tcp';
   readonly remote = '127.0.0.1:0';
   readonly local: string;
+  readonly opener: Opener;
   readonly descriptor = -1;
   readonly unsentBytes = 0;
   /** Receives messages that are not replies to a command, such as MONITOR output. */
@@ -65,7 +67,8 @@ export class DirectClient implements Connection {
   ) {
     this.raw = raw;
     this.local = `127.0.0.1:${node.config.port || node.config.tlsPort}`;
-    this.client = isAdmin && node.acceptUndisturbed ? node.acceptUndisturbed(this) : node.accept(this);
+    this.opener = isAdmin ? 'tool' : 'api';
+    this.client = node.accept(this);
     if (this.client !== null) this.client.isOwn = true;
     if (this.client !== null) this.client.ignoresRenames = isAdmin;
     const { users, aclContext } = node.access;

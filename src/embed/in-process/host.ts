@@ -14,20 +14,22 @@ import type {
   Timer,
 } from '../../base/host.js';
 import { displayText } from '../../base/text.js';
+import { type NetworkView, NO_NETWORK } from '../../faults/network.js';
+import { NodeNetwork } from '../../faults/node-network.js';
 import { loadLibrary } from '../../server/libraries.js';
 import { secureRandomBytes } from '../../server/random.js';
 import type { RealHost } from '../../server/real-host.js';
 import { realImmediate } from '../../server/real-timers.js';
 import type { Tls } from '../../server/tls/tls.js';
-import type { InputGate, RequestFilter } from './disturbed-node.js';
+import type { InputGate, RequestFilter } from './node.js';
 import type { VirtualClock } from './virtual-clock.js';
 
 /** The dependencies that a node receives from its server or cluster. */
 export interface NodeContext {
   readonly realHost: RealHost;
   readonly clock: VirtualClock;
-  /** Returns true if the node can reach `port`, that is, if no simulated partition or cut blocks it. */
-  reaches(port: number): boolean;
+  /** True if the server uses no socket, so that clients reach it only through `connectInMemory`. */
+  readonly isOffline?: boolean;
   /** Set while `explore` runs. It is here so that it outlasts a restart of the node. */
   requestFilter?: RequestFilter | undefined;
   /** Set while `explore` orders the actors of `together`. */
@@ -38,23 +40,11 @@ const LEVELS: readonly LogLevel[] = ['debug', 'verbose', 'notice', 'warning'];
 /** When the log is trimmed, at least this many lines are kept. */
 const MIN_LOG_LINES = 10_000;
 
-/** A link that never connects. */
-export const DEAD_LINK: ByteLink = {
-  write: () => {},
-  queuedBytes: () => 0,
-  close: () => {},
-  pauseReading: () => {},
-  resumeReading: () => {},
-  remoteHost: '',
-  remotePort: 0,
-  localHost: '',
-  localPort: 0,
-};
-
 export class EmbeddedHost implements Host {
   loglevel: LogLevel | 'nothing' = 'notice';
   readonly process: ProcessInfo;
   readonly log: { log(level: LogLevel, text: string): void };
+  readonly network: NodeNetwork;
   tls: Tls | null = null;
   onLog: (level: LogLevel, message: string) => void = () => {};
   isStopped = false;
@@ -65,13 +55,15 @@ export class EmbeddedHost implements Host {
    */
   private readonly deferred = new Set<() => void>();
   private readonly timers = new Set<Timer>();
-  private readonly links = new Map<ByteLink, number>();
+  private readonly links = new Set<ByteLink>();
 
   constructor(
     readonly context: NodeContext,
     readonly files: Files,
     readonly lines: string[],
+    view: () => NetworkView = () => NO_NETWORK,
   ) {
+    this.network = new NodeNetwork(this, view);
     this.process = { ...context.realHost.process, runId: secureRandomBytes(20).toString('hex') };
     this.log = {
       log: (level, text) => {
@@ -164,38 +156,24 @@ export class EmbeddedHost implements Host {
   }
 
   connect(address: StreamAddress, events: LinkEvents): ByteLink {
-    if (!this.context.reaches(address.port)) return this.unreachableLink(events);
-    const deferredEvents = this.deferWhilePaused(() => events);
-    const onDown = (reason: string): void => {
-      this.links.delete(link);
-      deferredEvents.onDown(reason);
-    };
-    const link = this.context.realHost.connect(address, { ...deferredEvents, onDown }, this.tls);
-    link.unref();
-    this.links.set(link, address.port);
-    return link;
-  }
-
-  /** Returns a link that fails as if the host were unreachable. */
-  private unreachableLink(events: LinkEvents): ByteLink {
-    let isOpen = true;
-    const close = (): void => {
-      if (isOpen) this.endOfIteration(() => events.onDown('No route to host'));
-      isOpen = false;
-    };
-    close();
-    return { ...DEAD_LINK, close };
-  }
-
-  /** Closes the links whose destination is no longer reachable after `partition` or `cut`. */
-  networkChanged(): void {
-    for (const [link, port] of this.links) if (!this.context.reaches(port)) link.close();
+    if (this.context.isOffline) return this.network.refusedLink(events);
+    return this.network.connect(address, events, (delayed) => {
+      const deferredEvents = this.deferWhilePaused(() => delayed);
+      const onDown = (reason: string): void => {
+        this.links.delete(link);
+        deferredEvents.onDown(reason);
+      };
+      const link = this.context.realHost.openLink(address, { ...deferredEvents, onDown }, this.tls);
+      link.unref();
+      this.links.add(link);
+      return link;
+    });
   }
 
   stop(): void {
     this.isStopped = true;
     for (const timer of this.timers) timer.cancel();
-    for (const link of this.links.keys()) link.close();
+    for (const link of this.links) link.close();
     this.tls?.stopReloads();
     this.timers.clear();
     this.deferred.clear();

@@ -4,6 +4,10 @@
  * Startup parses the configuration, creates the node, joins the cluster, opens the ports and finally loads the data.
  */
 import type { Server as Listener, Socket } from 'node:net';
+import type { ByteLink, LinkEvents } from '../../base/host.js';
+import type { NodeAction, Outcome, RunFaults } from '../../faults/actions.js';
+import { linkOf } from '../../faults/disturbed-node.js';
+import { FaultRun } from '../../server/faults/run.js';
 import { displayText } from '../../base/text.js';
 import { BUILTIN_MODULES } from '../../modules/builtin.js';
 import type { Client } from '../../node/client.js';
@@ -26,15 +30,14 @@ import type { Findings } from '../check/findings.js';
 import { Inspector } from '../check/inspector.js';
 import { SextetError } from '../error.js';
 import { watchLoopback } from '../loopback.js';
-import type { Disturbance } from '../public.js';
 import type { ApiConnection, CommandArgs } from '../connection.js';
 import { controlGroup, type RunControl } from '../control/commands.js';
 import type { Instance } from '../server.js';
 import { ChangeRecord } from './change-record.js';
-import { DisturbedNode } from './disturbed-node.js';
 import type { EmbeddedHost } from './host.js';
 import { DirectClient, type DirectClientOptions } from './direct-client.js';
 import { MemorySocket } from './memory-socket.js';
+import { InProcessNode } from './node.js';
 import { timeUserOf } from './time-user.js';
 import type { VirtualClock } from './virtual-clock.js';
 
@@ -51,7 +54,8 @@ interface InstanceOptions {
 }
 
 export class InProcessInstance implements Instance {
-  readonly node: DisturbedNode;
+  readonly node: InProcessNode;
+  private readonly run: FaultRun;
   readonly recorder: ChangeRecord;
   isStopped = false;
   isPaused = false;
@@ -79,7 +83,8 @@ export class InProcessInstance implements Instance {
     applyLogLevel();
     config.onChange(applyLogLevel);
     for (const note of notes) host.log.log('warning', note);
-    this.node = new DisturbedNode(host, config, control === null ? [] : [controlGroup(this, control)]);
+    this.node = new InProcessNode(host, config, host.network, control === null ? [] : [controlGroup(this, control)]);
+    this.run = new FaultRun(this.node, this.listeners);
     if (findings !== null) this.node.checks.inspectWith(new Inspector(this.node, findings));
     this.recorder = new ChangeRecord(this.node, clock);
     const timeUser = timeUserOf(this.node);
@@ -154,7 +159,9 @@ export class InProcessInstance implements Instance {
   private get bus(): BusHost {
     const { config, membership } = this.node;
     if (membership === null) return { config, membership };
-    return { config, membership: { accept: (link) => this.host.deferWhilePaused(() => membership.accept(link)) } };
+    const { host } = this;
+    const meet = (link: ByteLink): LinkEvents => host.network.acceptLink(link, (delayed) => membership.accept(delayed));
+    return { config, membership: { accept: (link) => host.deferWhilePaused(() => meet(link)) } };
   }
 
   private opened(listener: Listener): void {
@@ -224,6 +231,11 @@ export class InProcessInstance implements Instance {
     return this.node.controllers;
   }
 
+  /** Lets the connections that wait for a SEXTET command get its reply, and later send HEAL. */
+  spareControllers(): void {
+    for (const client of this.controllers) linkOf(client).isSpared = true;
+  }
+
   get scripts(): readonly Buffer[] {
     return this.node.scripting.cachedSources;
   }
@@ -232,12 +244,16 @@ export class InProcessInstance implements Instance {
     this.node.clientControl.unpause();
   }
 
-  disturb(command: string, disturbance: Disturbance): void {
-    this.node.disturb(command, disturbance);
+  get faults(): RunFaults {
+    return this.run.inForce;
   }
 
-  setOutage(hasOutage: boolean): void {
-    this.node.setOutage(hasOutage);
+  get isUnreachable(): boolean {
+    return this.host.network.isUnreachable;
+  }
+
+  perform(action: NodeAction): Outcome {
+    return this.run.perform(action);
   }
 
   /** Closes the ports permanently, and the connections of applications. The embedded API keeps working. */
@@ -245,10 +261,6 @@ export class InProcessInstance implements Instance {
     this.isRefusing = true;
     for (const listener of this.listeners.splice(0)) listener.close();
     this.node.setOutage(true); // for the clients that need no new socket
-  }
-
-  clearDisturbances(): void {
-    this.node.clearDisturbances();
   }
 
   /** Pauses the node as SIGSTOP would. The kernel still accepts connections and buffers incoming data. */
@@ -273,6 +285,7 @@ export class InProcessInstance implements Instance {
     if (this.isStopped) return;
     this.isStopped = true;
     this.host.stop();
+    this.run.stop();
     this.leaveClock();
     this.releaseLoopback();
     for (const listener of this.listeners) listener.close();
@@ -281,7 +294,7 @@ export class InProcessInstance implements Instance {
     for (const socket of this.sockets)
       if (!spared.includes(`${socket.remoteAddress}:${socket.remotePort}`)) socket.destroy();
     for (const socket of this.memorySockets) socket.destroy();
-    const sparedLinks = new Set<unknown>([...this.controllers].map(({ link }) => link));
+    const sparedLinks = new Set<unknown>([...this.controllers].map((client) => linkOf(client).link));
     for (const client of [this.client, ...this.adminClients])
       if (!sparedLinks.has(client)) client?.onServerStop('The server has stopped');
     this.rejectLoad(

@@ -26,9 +26,12 @@ class UnconnectedSocket extends Duplex {
 /** A connection to a stopped server. ioredis retries after a socket's error, but gives up if it gets no socket. */
 export function refusedSocket(): Duplex {
   const socket = new UnconnectedSocket();
-  const error = Object.assign(new Error('connect ECONNREFUSED'), { code: 'ECONNREFUSED', syscall: 'connect' });
-  realImmediate(() => socket.destroy(error));
+  realImmediate(() => socket.destroy(socketError('connect', 'ECONNREFUSED')));
   return socket;
+}
+
+function socketError(syscall: string, code: string): Error {
+  return Object.assign(new Error(`${syscall} ${code}`), { code, syscall });
 }
 
 export class MemorySocket extends UnconnectedSocket {
@@ -55,6 +58,7 @@ export class MemorySocket extends UnconnectedSocket {
       queuedBytes: () => 0,
       end: () => deliver(null),
       close: () => void realImmediate(() => this.destroy()),
+      reset: () => void realImmediate(() => this.destroy(socketError('read', 'ECONNRESET'))),
     });
     this.connecting = false;
     this.emit('connect');

@@ -10,7 +10,7 @@ import { SextetError } from '../error.js';
 import { filesForMemory } from '../input-files.js';
 import { warnOfDifference } from '../like.js';
 import type { BufferReply, Cluster, Data, Reply, SentinelDeployment, ServerOptions } from '../public.js';
-import { TestServer } from '../server.js';
+import { type Announced, TestServer } from '../server.js';
 import { EmbeddedHost, type NodeContext } from './host.js';
 import { InProcessInstance } from './instance.js';
 import { type LastingFault, undisturbedBy } from './lasting-fault.js';
@@ -22,8 +22,6 @@ export interface ServerContext extends NodeContext {
   readonly cluster?: Cluster;
   /** The Sentinel group that the server belongs to. */
   readonly deployment?: SentinelDeployment;
-  /** True if the server opens no port, so that clients reach it only through `connectInMemory`. */
-  readonly isOffline?: boolean;
 }
 
 export class EmbeddedServer extends TestServer<InProcessInstance> {
@@ -55,7 +53,7 @@ export class EmbeddedServer extends TestServer<InProcessInstance> {
   protected override startInstance(conf: string): Promise<InProcessInstance> {
     const { context, files, log } = this;
     if (!context.isOffline) holdDistFiles(this); // nobody closes the servers behind the ioredis mock
-    this.currentHost = new EmbeddedHost(context, files, log);
+    this.currentHost = new EmbeddedHost(context, files, log, () => this.network.viewOf(this));
     this.currentHost.onLog = (level, message) =>
       (this.options.onLog ?? warnOfDifference)({
         level,
@@ -142,6 +140,13 @@ export class EmbeddedServer extends TestServer<InProcessInstance> {
   }
 
   networkChanged(): void {
-    this.currentHost?.networkChanged();
+    this.currentHost?.network.refresh();
+  }
+
+  protected override get announced(): Announced {
+    const config = this.instance?.node.config;
+    if (config === undefined) return super.announced;
+    const clientPorts = [config.clusterAnnouncePort, config.clusterAnnounceTlsPort, config.replicaAnnouncePort];
+    return { clientPorts, busPort: config.clusterAnnounceBusPort };
   }
 }

@@ -55,7 +55,7 @@ export async function warmUp(realHost: RealHost, options: CommonOptions): Promis
 
 /** Returns the replies. */
 export async function runWarmUp(realHost: RealHost, options: CommonOptions): Promise<string> {
-  const context = { realHost, clock: new VirtualClock(), reaches: () => false };
+  const context = { realHost, clock: new VirtualClock() };
   const server = new EmbeddedServer(context, { compat: resolveLike(options).compat ?? 'redis-7.0' });
   const requests = [
     ['SCRIPT', 'LOAD', `do ${SCRIPT} end `.repeat(10)],

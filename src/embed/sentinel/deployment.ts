@@ -19,8 +19,10 @@ import { commonOptionsOf, listenerLines, WAIT_RULES } from '../options.js';
 import { freePorts, HOST, requireUnshared } from '../ports.js';
 import type * as api from '../public.js';
 import type { AdvancedTime } from '../server.js';
+import { TestNetwork } from '../network.js';
+import { isSameSetup, withLike } from '../restart.js';
 import { Snapshots } from '../snapshots.js';
-import { checkArgument, checkOptions, DURATION, FUNCTION, rule } from '../validate.js';
+import { checkArgument, checkOptions, DURATION, FUNCTION } from '../validate.js';
 import { sentinelConfigOf } from './options.js';
 import { EmbeddedSentinel } from './process.js';
 import { captureGroup, type GroupSnapshot, restoreGroup } from './snapshot.js';
@@ -35,12 +37,11 @@ const SOON_MS = 2 * STEP_MS;
 const MAX_ATTEMPTS = 3;
 /** How long to wait, in real time, for replicas that may be unreachable. */
 const REPLICA_TIMEOUT_MS = 1000;
-const GROUP = rule('an array of servers and sentinels', Array.isArray);
 
 type Member = MonitoredServer | EmbeddedSentinel;
 
 class MonitoredServer extends EmbeddedServer {
-  protected override readonly kind = 'sentinel';
+  override readonly kind = 'sentinel';
   /** The role until a sentinel has changed it. */
   initialPrimaryPort: number | null = null;
 
@@ -76,9 +77,10 @@ export class EmbeddedDeployment implements api.SentinelDeployment {
   private readonly clock: VirtualClock;
   private readonly timeoutMs: number;
   private certificates: Certificates | null = null;
-  /** The partition of each port. A port that is not listed is in partition 0. */
-  private readonly groups = new Map<number, number>();
-  private readonly cuts = new Set<string>();
+  readonly network = new TestNetwork(
+    () => [...this.servers, ...this.sentinels],
+    (given) => this.own(given),
+  );
   private readonly snapshots = new Snapshots<GroupSnapshot & AdvancedTime>();
 
   constructor(
@@ -117,7 +119,10 @@ export class EmbeddedDeployment implements api.SentinelDeployment {
       sentinels: ports.map((port) => ({ port, id: randomBytes(20).toString('hex') })),
     };
     for (const port of layout.servers) {
-      const server = new MonitoredServer(this.contextOf(port), { ...commonOptionsOf(options), port });
+      const server = new MonitoredServer(this.newContext(), { ...commonOptionsOf(options), port });
+      server.name = `node-${this.servers.length + 1}`;
+      server.network = this.network;
+      server.optionsLike = (like) => ({ ...commonOptionsOf(withLike(options, like)), port });
       server.initialPrimaryPort = this.servers[0]?.port ?? null;
       this.servers.push(server);
       await server.start();
@@ -130,15 +135,16 @@ export class EmbeddedDeployment implements api.SentinelDeployment {
         ...sentinelConfigOf(options, layout, port),
       ];
       if (compat !== undefined) lines.unshift(`compat ${compat}`);
-      this.sentinels.push(new EmbeddedSentinel(this.contextOf(port), port, lines, options.onLog));
+      const place = { name: `sentinel-${this.sentinels.length + 1}`, port, network: this.network };
+      this.sentinels.push(new EmbeddedSentinel(this.newContext(), place, lines, options.onLog));
     }
     for (const sentinel of this.sentinels) await sentinel.start();
     await this.settle();
     this.clock.advancedMs = 0;
   }
 
-  private contextOf(from: number): ServerContext {
-    return { deployment: this, realHost: this.realHost, clock: this.clock, reaches: (to) => this.reaches(from, to) };
+  private newContext(): ServerContext {
+    return { deployment: this, realHost: this.realHost, clock: this.clock };
   }
 
   async close(): Promise<void> {
@@ -218,6 +224,11 @@ export class EmbeddedDeployment implements api.SentinelDeployment {
     return apiCall(async () => {
       const saved = this.snapshots.stateOf(snapshot);
       this.heal();
+      for (const [server, { setup }] of saved.servers) {
+        if (isSameSetup(setup, server.setup)) continue;
+        await server.wipe();
+        server.setup = setup;
+      }
       await Promise.all(this.servers.map((server) => server.revive()));
       for (const sentinel of this.sentinels) sentinel.resume();
       await Promise.all(this.sentinels.map((sentinel) => sentinel.start()));
@@ -311,40 +322,35 @@ export class EmbeddedDeployment implements api.SentinelDeployment {
   }
 
   partition(...groups: readonly (readonly api.SentinelMember[])[]): void {
-    for (const group of groups) checkArgument('A group of partition()', group, GROUP);
-    const ports = groups.map((group) => group.map((member) => this.own(member).port));
-    this.groups.clear();
-    this.cuts.clear();
-    for (const [i, group] of ports.entries()) for (const port of group) this.groups.set(port, i + 1);
-    for (const member of [...this.servers, ...this.sentinels]) member.networkChanged();
+    this.network.partition(groups);
   }
 
   cut(from: api.SentinelMember, to: api.SentinelMember): void {
-    this.cuts.add(`${this.own(from).port} ${this.own(to).port}`);
-    this.own(from).networkChanged();
+    this.network.cut(from, to);
   }
 
-  heal(): void {
-    this.partition();
+  slowLink(first: api.SentinelMember, second: api.SentinelMember, latency: api.Latency): void {
+    this.network.slowLink(first, second, latency);
   }
 
-  private reaches(from: number, to: number): boolean {
-    return this.groups.get(from) === this.groups.get(to) && !this.cuts.has(`${from} ${to}`);
+  heal(scope?: api.HealScope): void {
+    this.network.heal(scope);
   }
 
   /** True if the sentinel is a candidate, or may become one in the next step. That takes a quorum within its reach. */
-  private isElectionNear({ port, state }: EmbeddedSentinel): boolean {
+  private isElectionNear(sentinel: EmbeddedSentinel): boolean {
+    const { state } = sentinel;
     return [...(state?.primaries.values() ?? [])].some((primary) => {
       if (primary.failover !== null) return primary.failover.state === 'wait_start';
       if (!isDownSoon(state, primary.name) || nextElectionAt(primary) > state!.now + SOON_MS) return false;
       const agreeing = this.sentinels.filter(
-        (each) => this.reaches(port, each.port) && isDownSoon(each.state, primary.name),
+        (each) => this.network.canConnect(sentinel, each) && isDownSoon(each.state, primary.name),
       );
       return primary.objectivelyDownAt !== null || agreeing.length >= primary.quorum;
     });
   }
 
-  private own(given: api.SentinelMember): Member {
+  private own(given: unknown): Member {
     const member = [...this.servers, ...this.sentinels].find((each) => each === given);
     if (member !== undefined) return member;
     throw new SextetError('INVALID_ARGUMENT', 'Expected one of the servers or sentinels of this deployment');

@@ -5,7 +5,10 @@ import { isPortInUse } from '../../deploy/ports.js';
 import { displayText } from '../../base/text.js';
 import { inMemoryEnv } from '../../node/config/env.js';
 import { parseSentinelCommandLine } from '../../node/sentinel/config-file.js';
-import { SentinelServer } from '../../node/sentinel/server.js';
+import { type NodeAction, NO_RUN_FAULTS, type Outcome, type RunFaults } from '../../faults/actions.js';
+import { DisturbedSentinel } from '../../faults/disturbed-sentinel.js';
+import { FaultRun } from '../../server/faults/run.js';
+import { accepted, type TestMember, type TestNetwork } from '../network.js';
 import type { State } from '../../sentinel/state.js';
 import { openClientPorts } from '../../server/net/open-ports.js';
 import { REAL_SYSTEM } from '../../server/sentinel/system.js';
@@ -20,7 +23,7 @@ import { DirectClient } from '../in-process/direct-client.js';
 import { EmbeddedHost, type NodeContext } from '../in-process/host.js';
 import { MemoryFiles } from '../in-process/memory-files.js';
 import { HOST } from '../ports.js';
-import type { CommonOptions, Reply, SentinelProcess } from '../public.js';
+import type { CommonOptions, Reply, RestartOptions, SentinelProcess } from '../public.js';
 
 const CONFIG_PATH = '/sentinel.conf';
 const MAX_ATTEMPTS = 5;
@@ -29,7 +32,8 @@ const RETRY_DELAY_MS = 50;
 /** One run of the sentinel, from start to exit. */
 interface Run {
   readonly host: EmbeddedHost;
-  readonly server: SentinelServer;
+  readonly server: DisturbedSentinel;
+  readonly faults: FaultRun;
   readonly listeners: Listener[];
   readonly sockets: Set<Socket>;
   client: DirectClient | null;
@@ -38,7 +42,12 @@ interface Run {
   isOpening: boolean;
 }
 
-export class EmbeddedSentinel implements SentinelProcess {
+export class EmbeddedSentinel implements SentinelProcess, TestMember {
+  readonly name: string;
+  readonly port: number;
+  readonly clientPorts: readonly number[];
+  readonly busPorts = [];
+  readonly network: TestNetwork;
   readonly host = HOST;
   readonly log: string[] = [];
   private run: Run | null = null;
@@ -48,10 +57,12 @@ export class EmbeddedSentinel implements SentinelProcess {
 
   constructor(
     private readonly context: NodeContext,
-    readonly port: number,
+    place: Pick<EmbeddedSentinel, 'name' | 'port' | 'network'>,
     lines: readonly string[],
     private readonly onLog: CommonOptions['onLog'],
   ) {
+    ({ name: this.name, port: this.port, network: this.network } = place);
+    this.clientPorts = [this.port];
     this.files.write(CONFIG_PATH, Buffer.from(`${lines.join('\n')}\n`));
   }
 
@@ -63,9 +74,13 @@ export class EmbeddedSentinel implements SentinelProcess {
     return this.run !== null;
   }
 
-  /** The state of the core, or null while the sentinel is stopped or paused. */
+  get isPaused(): boolean {
+    return this.run?.isPaused === true;
+  }
+
+  /** The state of the core, or null while the sentinel is stopped, paused or unreachable. */
   get state(): State | null {
-    return this.run?.isPaused === false ? this.run.server.core.state : null;
+    return this.run?.isPaused === false && !this.run.host.network.isUnreachable ? this.run.server.core.state : null;
   }
 
   async start(): Promise<void> {
@@ -88,21 +103,24 @@ export class EmbeddedSentinel implements SentinelProcess {
       inMemoryEnv((path) => this.files.read(path)),
     );
     if (!line.ok || !line.run) throw startFailed(line.ok ? line.print : line.stderr || line.log);
-    const host = new EmbeddedHost(this.context, this.files, this.log);
+    const host = new EmbeddedHost(this.context, this.files, this.log, () => this.network.viewOf(this));
     host.onLog = (level, message) => this.onLog?.({ level, message, port: this.port, role: 'sentinel' });
     const applyLogLevel = (): void => void (host.loglevel = line.config.loglevel);
     applyLogLevel();
     line.config.onChange(applyLogLevel);
-    const server = new SentinelServer(host, line.config, {
+    const system: typeof REAL_SYSTEM = {
       ...REAL_SYSTEM,
       resolve: (name, done) => REAL_SYSTEM.resolve(name, (ips) => host.whenActive(() => done(ips))),
       spawn: (argv, exited) => REAL_SYSTEM.spawn(argv, (...result) => host.whenActive(() => exited(...result))),
-    });
+    };
+    const server = new DisturbedSentinel(host, line.config, system, host.network);
+    const listeners: Listener[] = [];
     if (server.loadFailure !== null) throw startFailed(server.loadFailure.stderr);
     const run: Run = {
       host,
       server,
-      listeners: [],
+      listeners,
+      faults: new FaultRun(server, listeners),
       sockets: new Set(),
       client: null,
       isPaused: false,
@@ -125,12 +143,15 @@ export class EmbeddedSentinel implements SentinelProcess {
     server.start();
   }
 
+  private get running(): Run {
+    if (this.run !== null) return this.run;
+    throw new SextetError('NOT_RUNNING', `The sentinel on port ${this.port} is not running. Call restart() first.`);
+  }
+
   command(...args: CommandArgs): Promise<Reply> {
     return apiCall(async () => {
       checkCommand('command', args);
-      const { run } = this;
-      if (run === null)
-        throw new SextetError('NOT_RUNNING', `The sentinel on port ${this.port} is not running. Call restart() first.`);
+      const run = this.running;
       if (run.client?.isGone !== false) run.client = new DirectClient(run.server, (next) => run.host.whenActive(next));
       return decodeReply(await run.client.execute(args));
     });
@@ -157,21 +178,36 @@ export class EmbeddedSentinel implements SentinelProcess {
     if (run === null) return;
     this.run = null;
     run.host.stop();
+    run.faults.stop();
     run.server.runner.stop();
     if (!run.isOpening) for (const listener of run.listeners) listener.close();
     for (const socket of run.sockets) socket.destroy();
     run.client?.onServerStop('The sentinel has stopped');
   }
 
-  restart(): Promise<void> {
+  restart(options: RestartOptions = {}): Promise<void> {
     return apiCall(() => {
+      if (Object.values(options).some((value) => value !== undefined))
+        throw new SextetError('UNSUPPORTED', 'A sentinel restarts only with its own address and profile');
       this.kill();
       return this.start();
     });
   }
 
   networkChanged(): void {
-    this.run?.host.networkChanged();
+    this.run?.host.network.refresh();
+  }
+
+  makeUnreachable(): void {
+    accepted(this.running.faults.perform({ kind: 'unreachable', isOn: true }));
+  }
+
+  perform(action: NodeAction): Outcome {
+    return this.run?.faults.perform(action) ?? {};
+  }
+
+  get faults(): RunFaults {
+    return this.run?.faults.inForce ?? NO_RUN_FAULTS;
   }
 }
 

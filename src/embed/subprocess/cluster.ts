@@ -18,6 +18,7 @@ import type { TestClusterNode } from '../cluster-node.js';
 import { executeAll } from '../connection.js';
 import { nodeOptionsOf } from '../options.js';
 import type { ClusterOptions, NodeState, ServerOptions } from '../public.js';
+import type { Announced } from '../server.js';
 import { unsupportedError } from './unsupported.js';
 import { ProcessServer } from './server.js';
 
@@ -25,8 +26,7 @@ const POLL_COMMANDS = [['CLUSTER', 'NODES'], ['CLUSTER', 'INFO'], ['INFO'], ['CL
 const PAUSE_CHECK_MS = 100;
 
 class ProcessNode extends ProcessServer implements TestClusterNode {
-  protected override readonly kind = 'cluster';
-  busPort = 0;
+  override readonly kind = 'cluster';
   /** True while a poll is in progress. */
   isPolling = false;
   replicationInfo: Fields = new Map();
@@ -43,10 +43,6 @@ class ProcessNode extends ProcessServer implements TestClusterNode {
     super(program, nodeOptionsOf(options));
   }
 
-  protected override get extraConfig(): readonly string[] {
-    return [`cluster-port ${this.busPort}`];
-  }
-
   writeNodesConf(nodesConf: string): void {
     this.writeFile('nodes.conf', Buffer.from(nodesConf));
   }
@@ -56,7 +52,7 @@ class ProcessNode extends ProcessServer implements TestClusterNode {
     if (!this.isRunning) this.view = null;
     if (!this.isActive) return;
     this.isPolling = true;
-    const replies = await this.withFreeConnection((runner) => executeAll(runner, POLL_COMMANDS)).catch(() => null);
+    const replies = await executeAll(this.running.poller, POLL_COMMANDS).catch(() => null);
     this.isPolling = false;
     if (replies === null) return; // the node has just exited; the next poll will notice
     const [nodes = '', cluster = '', info = ''] = replies.map(String);
@@ -91,6 +87,11 @@ class ProcessNode extends ProcessServer implements TestClusterNode {
 
   private get self(): NodeLine | null {
     return (this.isRunning && this.view?.lines.get(this.id)) || null;
+  }
+
+  protected override get announced(): Announced {
+    const { self } = this;
+    return self === null ? super.announced : { clientPorts: [self.port], busPort: self.busPort };
   }
 
   get role(): 'primary' | 'replica' {
@@ -150,10 +151,6 @@ export class ProcessCluster extends TestCluster<ProcessNode> {
     return new ProcessServer(this.program, options);
   }
 
-  protected override canConnect(): boolean {
-    return true;
-  }
-
   protected override nowMs(): number {
     return realMonotonicMs();
   }
@@ -174,15 +171,4 @@ export class ProcessCluster extends TestCluster<ProcessNode> {
   protected override async advanceClock(): Promise<void> {
     throw unsupportedError('advance');
   }
-
-  override partition(): void {
-    throw unsupportedError('partition');
-  }
-
-  override cut(): void {
-    throw unsupportedError('cut');
-  }
-
-  /** Does nothing, because `partition` and `cut` are not supported. */
-  override heal(): void {}
 }

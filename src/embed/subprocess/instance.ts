@@ -10,13 +10,19 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { readFileSync, rmSync } from 'node:fs';
 import { Socket } from 'node:net';
+import { type NodeAction, NO_RUN_FAULTS, type Outcome, type RunFaults } from '../../faults/actions.js';
+import type { NetworkView } from '../../faults/network.js';
+import { MARKS } from '../../faults/openers.js';
+import { readReport } from '../../server/faults/files.js';
+import { confirmedSync, send } from '../../tools/faults/channel.js';
+import { UserError } from '../../tools/user-error.js';
 import { Connection, type Login } from '../../tools/net/connection.js';
-import { type NodeProcess, sendSignal, StartupError, whenReady } from '../../tools/up/launch.js';
+import { isAlive, type NodeProcess, sendSignal, StartupError, whenReady } from '../../tools/up/launch.js';
+import { addressOfMember } from '../../tools/up/moved-nodes.js';
 import { within } from '../../tools/wait.js';
 import { type Reply, ReplyError } from '../../resp/reply-reader.js';
 import { SextetError } from '../error.js';
-import { HOST } from '../ports.js';
-import { type ApiConnection, type CommandArgs, wireArguments } from '../connection.js';
+import { type ApiConnection, type CommandArgs, type CommandRunner, wireArguments } from '../connection.js';
 import type { Instance } from '../server.js';
 import { unsupportedError } from './unsupported.js';
 
@@ -29,6 +35,7 @@ const EXIT_TIMEOUT_MS = 10_000;
 export class ProcessInstance implements Instance {
   readonly scripts = null;
   isPaused = false;
+  isUnreachable = false;
   onStop: () => void = () => {};
   readonly loaded: Promise<void>;
   /** Resolves when the process has exited. */
@@ -37,15 +44,18 @@ export class ProcessInstance implements Instance {
   private readonly monitors: Connection[] = [];
   private watchdog: ChildProcess | null = null;
   private isStopped = false;
+  private hasHadFault = false;
+  private polling: Promise<Connection> | null = null;
 
   constructor(
     private readonly node: NodeProcess,
-    readonly login: Login | null,
+    readonly login: Login,
+    private readonly view: () => NetworkView,
   ) {
     node.lend();
     const onExit = (): void => this.onExit();
     this.exited = node.ended.then(onExit, onExit);
-    this.client = whenReady(node, login).then(unref, (error) => this.giveUp(error));
+    this.client = whenReady(node, this.loginAs('api')).then(unref, (error) => this.giveUp(error));
     this.loaded = this.client.then(() => {});
   }
 
@@ -61,7 +71,7 @@ export class ProcessInstance implements Instance {
   async execute(args: CommandArgs): Promise<Reply> {
     const { client } = this;
     const connection = await client.catch(() => null);
-    if ((connection === null || connection.isLost) && this.client === client) this.client = this.connect();
+    if ((connection === null || connection.isLost) && this.client === client) this.client = this.connect('api');
     return this.ask(await this.client, args);
   }
 
@@ -74,9 +84,19 @@ export class ProcessInstance implements Instance {
   }
 
   async connectAsAdmin(): Promise<ApiConnection> {
-    const connection = await this.connect();
+    const connection = await this.connect('tool');
     return { execute: (args) => this.ask(connection, args), close: () => connection.close() };
   }
+
+  /** A connection that stays open, and that no fault and no command of the test affects. */
+  readonly poller: CommandRunner = {
+    execute: async (args) => {
+      const { polling } = this;
+      const connection = await polling?.catch(() => null);
+      if ((!connection || connection.isLost) && this.polling === polling) this.polling = this.connect('tool');
+      return this.ask(await this.polling!, args);
+    },
+  };
 
   unpauseClients(): void {}
 
@@ -90,18 +110,21 @@ export class ProcessInstance implements Instance {
     return fail(error);
   }
 
-  private connect(): Promise<Connection> {
-    const { port } = this.node.member;
+  /** The opener decides which faults hit the connection. */
+  loginAs(opener: 'api' | 'tool'): Login {
+    return opener === 'api' ? { ...this.login, mark: MARKS.api } : { ...this.login, hasService: true };
+  }
+
+  private connect(opener: 'api' | 'tool'): Promise<Connection> {
     // A command for a paused server waits until the test resumes it.
-    return Connection.open({ host: HOST, port }, this.login, { connectTimeoutMs: Number.POSITIVE_INFINITY }).then(
-      unref,
-      fail,
-    );
+    return Connection.open(addressOfMember(this.node.member), this.loginAs(opener), {
+      connectTimeoutMs: Number.POSITIVE_INFINITY,
+    }).then(unref, fail);
   }
 
   async monitor(onLine: (line: string) => void): Promise<Reply> {
     await this.loaded;
-    const monitor = await this.connect();
+    const monitor = await this.connect('api');
     this.monitors.push(monitor);
     monitor.onMessage = (line) => onLine(String(line));
     return this.ask(monitor, ['MONITOR']);
@@ -125,8 +148,9 @@ export class ProcessInstance implements Instance {
   }
 
   private async isResponding(): Promise<boolean> {
+    if (this.isUnreachable) return !this.isStopped;
     try {
-      const probe = await this.connect();
+      const probe = await this.connect('tool');
       await probe.ask('PING').finally(() => probe.close());
       return true;
     } catch {
@@ -134,15 +158,30 @@ export class ProcessInstance implements Instance {
     }
   }
 
-  disturb(): void {
-    throw unsupportedError('disturb');
+  get faults(): RunFaults {
+    return readReport(this.node.home) ?? NO_RUN_FAULTS;
   }
 
-  setOutage(hasOutage: boolean): void {
-    if (hasOutage) throw unsupportedError('startOutage');
+  perform(action: NodeAction): Outcome {
+    const isEnd = action.kind === 'clear' || ('isOn' in action && !action.isOn);
+    if (isEnd && !this.hasHadFault) return {};
+    this.hasHadFault = true;
+    const outcome = this.send([action]);
+    if (action.kind === 'unreachable' && outcome.refusal === undefined) this.isUnreachable = action.isOn;
+    return outcome;
   }
 
-  clearDisturbances(): void {}
+  /** Sends the present view of the network too. */
+  send(actions: readonly NodeAction[] = []): Outcome {
+    const { home, pid, member } = this.node;
+    const label = `The server on port ${member.port}`;
+    const receiver = { label, home, pid, isPaused: this.isPaused, hasExited: () => !isAlive(pid) };
+    try {
+      return confirmedSync(receiver, send(home, this.view(), actions));
+    } catch (error) {
+      throw error instanceof UserError ? new SextetError('TIMEOUT', error.message) : error;
+    }
+  }
 
   pause(): void {
     if (this.isPaused) return;
@@ -157,6 +196,7 @@ export class ProcessInstance implements Instance {
     this.killWatchdog();
     sendSignal(this.node.pid, 'SIGCONT');
     this.isPaused = false;
+    if (this.hasHadFault) this.send(); // waits for the faults that the pause has held up
   }
 
   /**
@@ -195,10 +235,11 @@ export class ProcessInstance implements Instance {
     process.once('exit', this.removeDirectory);
     this.killWatchdog();
     for (const monitor of this.monitors) monitor.close();
-    this.client.then(
-      (client) => client.close(),
-      () => {}, // `loaded` reports the error
-    );
+    for (const opening of [this.client, this.polling])
+      opening?.then(
+        (connection) => connection.close(),
+        () => {}, // `loaded` reports the error
+      );
     this.onStop();
   }
 }

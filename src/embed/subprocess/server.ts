@@ -3,6 +3,8 @@ import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, 
 import { tmpdir } from 'node:os';
 import { basename, dirname, join } from 'node:path';
 import type { ServerCommand } from '../../deploy/spawn.js';
+import type { NetworkView } from '../../faults/network.js';
+import { send } from '../../tools/faults/channel.js';
 import { ClusterDirectory } from '../../tools/up/cluster-directory.js';
 import { startNode } from '../../tools/up/launch.js';
 import { needsOwnMark, passwordIn } from '../../deploy/redis-conf.js';
@@ -57,12 +59,22 @@ export class ProcessServer extends TestServer<ProcessInstance> {
     this.last?.keepDirectory();
     const dir = this.home;
     this.writeFile('redis.conf', Buffer.from(`${conf}\n`));
+    const view = (): NetworkView => this.network.viewOf(this);
+    send(dir, view());
     const files = this.certificates?.files;
     const tls = files ? tlsOf({ cacert: files.ca, cert: files.cert, key: files.key, insecure: false }) : null;
-    const node = startNode(new ClusterDirectory(dirname(dir)), { name: basename(dir), port: this.port }, this.program);
+    const node = startNode(
+      new ClusterDirectory(dirname(dir)),
+      { name: basename(dir), port: this.port, ...(this.ip !== null && { host: this.ip }) },
+      this.program,
+    );
     const password = this.password ?? (passwordIn(conf) || null);
-    this.last = new ProcessInstance(node, { password, tls, hasService: needsOwnMark(conf) });
+    this.last = new ProcessInstance(node, { password, tls, hasService: needsOwnMark(conf) }, view);
     return this.last;
+  }
+
+  networkChanged(): void {
+    this.instance?.send();
   }
 
   get log(): readonly string[] {

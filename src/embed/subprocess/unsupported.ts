@@ -1,14 +1,9 @@
 /** The errors for methods that require an in-process server. */
 import { SextetError } from '../error.js';
 
-// biome-ignore format: a table
 const REASONS = {
-  advance:     'a child process uses the real clock',
-  disturb:     'the command handlers of a child process cannot be replaced',
-  startOutage: 'the command handlers of a child process cannot be replaced',
-  partition:   'child processes use the real network',
-  cut:         'child processes use the real network',
-  pause:       'Windows has no SIGSTOP',
+  advance: 'a child process uses the real clock',
+  pause: 'Windows has no SIGSTOP',
 };
 
 export function unsupportedError(method: keyof typeof REASONS): Error {

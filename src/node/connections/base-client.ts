@@ -43,6 +43,10 @@ export interface Connection extends ReplyLink {
   readonly uploadBytes?: number;
   /** Enables Nagle's algorithm, so that the kernel merges small writes. */
   enableNagle?(): void;
+  /** Stops or resumes reading, to apply backpressure to the client. */
+  setReading?(isReading: boolean): void;
+  /** Like `close`, but the client gets ECONNRESET where the transport has such an error. */
+  reset?(): void;
 }
 
 /** Parses input in place of the request handler: the replication stream, a slot migration or the debugger. */

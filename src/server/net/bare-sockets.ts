@@ -154,6 +154,12 @@ class BareConnection extends ClientConnection {
     this.isWritable = false;
   }
 
+  reset(): void {
+    if (this.isClosed || this.kind !== 'tcp') return this.close();
+    this.isWritable = false;
+    this.asStream().resetAndDestroy();
+  }
+
   /** Wraps the handle in a net.Socket for writing and closing. Reads still go directly to the handle's callback. */
   private asStream(): Socket {
     if (this.stream !== null) return this.stream;

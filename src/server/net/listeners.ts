@@ -113,6 +113,14 @@ export function listenSync(
   return servers;
 }
 
+/** Makes a closed server listen on its former address before this call returns. Returns an error message or null. */
+export function listenAgain(server: Server, { address, port }: net.AddressInfo, backlog: number): string | null {
+  const handle = openHandle(address, port, backlog);
+  if (!('listen' in handle)) return notListening(address, port, handle);
+  server.listen(handle, backlog);
+  return null;
+}
+
 function openHandle(host: string, port: number, backlog: number): Handle | ListenError {
   if (makeHandle === undefined) return { message: 'this runtime cannot open a listener synchronously' };
   const address = isIP(host) > 0 ? host : lookupSync(host);

@@ -6,6 +6,7 @@
  */
 import type { Server, Socket } from 'node:net';
 import type { LogLevel } from '../../base/host.js';
+import type { NodeNetwork } from '../../faults/node-network.js';
 import type { Membership } from '../../node/cluster/membership.js';
 import { busPortOf } from '../../node/config/announced.js';
 import type { Config } from '../../node/config/config.js';
@@ -132,10 +133,12 @@ function made(listener: Server, deps: ListenerDeps): Server {
 export interface BusHost {
   readonly config: Config;
   readonly membership: Pick<Membership, 'accept'> | null;
+  /** Present if the node can have faults. */
+  readonly network?: Pick<NodeNetwork, 'acceptLink'>;
 }
 
 /** Opens the cluster bus port on the same addresses as the client port. */
-export async function openBusPort({ config, membership }: BusHost, deps: ListenerDeps): Promise<boolean> {
+export async function openBusPort({ config, membership, network }: BusHost, deps: ListenerDeps): Promise<boolean> {
   if (membership === null) return true;
   const note = (text: string): void => deps.note(text);
   const port = busPortOf(config);
@@ -144,7 +147,7 @@ export async function openBusPort({ config, membership }: BusHost, deps: Listene
     return false;
   }
   const enter = busConnectionHandler(
-    (link) => membership.accept(link),
+    (link) => network?.acceptLink(link, (delayed) => membership.accept(delayed)) ?? membership.accept(link),
     () => config.clusterNodeTimeout,
   );
   const acceptor = new TlsAcceptor(deps.tls, {

@@ -28,6 +28,8 @@ const CONNECTION = Symbol('connection');
 interface ClientSocket extends net.Socket {
   [CONNECTION]: ClientConnection;
   _handle?: Handle | null;
+  /** The TCP socket underneath a TLS socket. */
+  _parent?: net.Socket | null;
   /** `writelen` is the size of the write in progress. */
   _writableState?: { readonly writelen?: number };
 }
@@ -78,6 +80,12 @@ class SocketConnection extends ClientConnection {
 
   close(): void {
     this.socket.destroy();
+  }
+
+  reset(): void {
+    // Node resets only a plain TCP socket. A TLS socket closes with the one below it.
+    if (this.kind === 'tcp') (this.socket._parent ?? this.socket).resetAndDestroy();
+    else this.close();
   }
 
   setReading(isReading: boolean): void {

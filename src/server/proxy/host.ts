@@ -27,7 +27,7 @@ export class ProxyHost extends RealHost {
   override connect(address: StreamAddress, events: LinkEvents): SocketLink {
     const [host, secureContext] = [decodeText(address.host), this.anonymousContext];
     if (address.port === 0) return new SocketLink(connect({ path: host }), events);
-    if (address.isSecure !== true || secureContext === null) return super.connect(address, events);
+    if (address.isSecure !== true || secureContext === null) return this.openLink(address, events);
     // As between nodes, the certificate is verified but the host name is not, because nodes are addressed by IP.
     const options = { host, port: address.port, secureContext, checkServerIdentity: () => undefined };
     return new SocketLink(loadBuiltin('node:tls').connect(options).setNoDelay(true), events);

@@ -12,6 +12,7 @@ import { saveCodeCache } from '../bundle/api.js';
 import { realConfigEnv } from '../config-env.js';
 import { reportCrashes } from '../crash.js';
 import { daemonize, StartReport, writePidFile } from '../daemon.js';
+import { FaultFollower } from '../faults/follower.js';
 import { asFileError } from '../file-error.js';
 import { type installSignalHandlers, realMachine } from '../machine.js';
 import { openMetricsPort } from '../metrics/metrics-port.js';
@@ -44,7 +45,9 @@ export async function startSentinel(
   config.onChange(() => log.setLevel(config.loglevel));
   const note = (text: string, level: LogLevel = 'warning'): void => log.log(level, text);
   const host = new RealHost(log, config.file ?? '');
-  const server = new SentinelServer(host, config, REAL_SYSTEM);
+  const listeners: Server[] = [];
+  const faults = startup.home === undefined ? null : new FaultFollower(startup.home, host, listeners);
+  const server = faults?.createSentinel(config, REAL_SYSTEM) ?? new SentinelServer(host, config, REAL_SYSTEM);
   // These checks precede `daemonize`, so that the caller sees their exit code.
   if (server.loadFailure !== null) return refuseConfig(server.loadFailure.stderr, notes);
   const restRefusal = config.restPort === 0 ? null : ['A sentinel cannot have a rest-port, because it has no keys'];
@@ -58,7 +61,6 @@ export async function startSentinel(
   supervisor.start(log);
   const die = reportCrashes(log, () => {});
   logStartup(config, process.argv.length - 2, log);
-  const listeners: Server[] = [];
   server.machine = realMachine(die, () => cleanUp(config, log, listeners));
   server.supervisor = supervisor;
   setSignalReceiver((signal) => {
@@ -77,6 +79,7 @@ export async function startSentinel(
   const opened = (listener: Server): void => void listeners.push(listener);
   if (!(await openClientPorts(server, { tls, isEmbedded: false, note, opened }))) return process.exit(1);
   if (!(await openMetricsPort(config, () => server.info(['all']), { note, opened }))) return process.exit(1);
+  faults?.start();
   writePidFile(config);
   showTitle(config, 'sentinel');
   showLogo(config, log, 'sentinel');

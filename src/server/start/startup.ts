@@ -11,6 +11,8 @@ export interface Startup {
   readonly like: string | undefined;
   /** True if a launcher of sextet has started the process. */
   readonly hasLauncher?: boolean;
+  /** The directory that the launcher has given it. */
+  readonly home?: string | undefined;
 }
 
 export function readStartup(): Startup {
@@ -21,6 +23,7 @@ export function readStartup(): Startup {
   return {
     inputs: new OneTimeInputs(IS_IN_BACKGROUND ? readFileSync(0, 'utf8') : undefined),
     hasLauncher: NODE_VARIABLE in process.env,
+    home: process.env[NODE_VARIABLE],
     like: like && !isManaged() ? like : undefined,
   };
 }

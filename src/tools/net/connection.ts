@@ -32,8 +32,10 @@ export interface Login {
   readonly user?: string | null;
   readonly password: string | null;
   readonly tls: Tls | null;
-  /** True if the server is a sextet node that imitates a managed service or has renamed commands. See `markAsOwn`. */
+  /** True for a node that sextet has launched, or that imitates a managed service. See `markAsOwn`. */
   readonly hasService?: boolean;
+  /** Goes before everything else, to name the connection's opener (faults/openers.ts). */
+  readonly mark?: string;
   /** True if the tool stands in for a user's client, such as redis-cli, so that such a node's rules must bind it. */
   readonly isUserClient?: boolean;
 }
@@ -107,7 +109,7 @@ export class Connection<Where extends ServerAddress = Address> {
   private timer: Timer | null = null;
   private heardAt = 0;
   private isUp = false;
-  private isMarkPending = false;
+  private pendingMark = '';
 
   private constructor(
     readonly address: Where,
@@ -168,9 +170,10 @@ export class Connection<Where extends ServerAddress = Address> {
     });
   }
 
-  /** Exempts the connection from a service's rules, if the login asks for that. It must precede the first request. */
+  /** Exempts the connection from a service's rules and from faults, if the login asks for that. Call it first. */
   markAsOwn(login: Login | null): void {
-    this.isMarkPending = this.isMarked = login?.hasService === true;
+    this.isMarked = login?.hasService === true;
+    this.pendingMark = (login?.mark ?? '') + (this.isMarked ? OWN_CONNECTION_MARK : '');
   }
 
   /** Sets or changes the option `silenceMs`. */
@@ -252,8 +255,8 @@ export class Connection<Where extends ServerAddress = Address> {
   /** Sends bytes that have no pending request. `onWritten` is also called if the connection is lost. */
   write(bytes: Uint8Array, onWritten?: () => void): void {
     if (this.lost !== null) return onWritten?.();
-    const output = this.isMarkPending ? Buffer.concat([Buffer.from(OWN_CONNECTION_MARK), bytes]) : bytes;
-    this.isMarkPending = false;
+    const output = this.pendingMark === '' ? bytes : Buffer.concat([Buffer.from(this.pendingMark), bytes]);
+    this.pendingMark = '';
     this.transport.write(output, onWritten);
   }
 

@@ -19,6 +19,7 @@ import { isInUse, requireUnlocked } from './node-locks.js';
 import { isPaused, worksIn } from './processes.js';
 import { describeKilled, stopMember } from './stop.js';
 import { addressOfMember } from '../up/moved-nodes.js';
+import { unreachableNodes } from '../faults/in-force.js';
 
 /** The state of a node as seen from another process. */
 export interface DiscoveredNode {
@@ -42,17 +43,17 @@ export function isRunning({ pid, connection }: DiscoveredNode): boolean {
 export async function discoverNodes(dir: ClusterDirectory, description: ClusterDescription): Promise<DiscoveredNode[]> {
   const pids = dir.running()?.pids ?? {};
   const login = await loginOrNull(dir, description);
-  const paused = pausedNodes(dir, description.members).map(({ member }) => member);
+  const silent = silentNodes(dir, description.members);
   // All replies come first, because ps and lsof block the event loop while the requests' timeouts run.
   const answers = await Promise.all(
-    description.members.map((member) => (login && !paused.includes(member) ? openOwn(dir, member, login) : null)),
+    description.members.map((member) => (login && !silent.includes(member) ? openOwn(dir, member, login) : null)),
   );
   return description.members.map((member, i) => {
     const [home, answer = null, noted = 0] = [dir.dataDirOf(member), answers[i], pids[member.name]];
     if (answer === null || 'refusal' in answer) {
       const pid = isAlive(noted) && homesOf(dir, member).some((path) => worksIn(noted, path)) ? noted : null;
       const failure =
-        pid === null ? `${member.name} on port ${member.port} is not running` : whySilent(member, pid, answer);
+        pid === null ? `${member.name} on port ${member.port} is not running` : whySilent(dir, member, pid, answer);
       return { member, pid, connection: null, failure };
     }
     const isOurs = (pid: number) => isAlive(pid) && (worksIn(pid, home) ?? pid === noted);
@@ -100,8 +101,15 @@ async function loginOrNull(dir: ClusterDirectory, description: ClusterDescriptio
   }
 }
 
-function whySilent(member: Member, pid: number, answer: Refused | null): string {
+/** The nodes that no connection attempt needs to wait for. */
+function silentNodes(dir: ClusterDirectory, members: readonly Member[]): Member[] {
+  return [...pausedNodes(dir, members).map(({ member }) => member), ...unreachableNodes(dir, members)];
+}
+
+function whySilent(dir: ClusterDirectory, member: Member, pid: number, answer: Refused | null): string {
   if (answer !== null) return describeRefusal(member, answer.refusal);
+  if (unreachableNodes(dir, [member]).length > 0)
+    return `${member.name} on port ${member.port} is unreachable. Run "sextet fault heal"`;
   return isPaused(pid) ? describePaused(member) : `${member.name} on port ${member.port} is not responding`;
 }
 
@@ -111,9 +119,9 @@ export function describePaused({ name, port }: Member): string {
 
 /** Connects to a running node after verifying its identity. */
 export async function openRunning(dir: ClusterDirectory, member: Member, login: Login | null): Promise<Connection> {
-  const answer = pausedNodes(dir, [member]).length > 0 ? null : await openOwn(dir, member, login);
+  const answer = silentNodes(dir, [member]).length > 0 ? null : await openOwn(dir, member, login);
   if (answer !== null && 'connection' in answer) return answer.connection;
-  throw new UserError(whySilent(member, dir.running()?.pids[member.name] ?? 0, answer));
+  throw new UserError(whySilent(dir, member, dir.running()?.pids[member.name] ?? 0, answer));
 }
 
 interface Refused {

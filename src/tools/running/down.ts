@@ -9,6 +9,7 @@ import { until } from '../wait.js';
 import { claimDirectory } from './directory-claim.js';
 import { discoverNodes, isRunning, recordedNodes, stopNodes, UnsavedDataError } from './discovery.js';
 import { killOrphans, orphansOf } from './orphans.js';
+import { endFaultsBeforeStop } from '../faults/local.js';
 
 export interface Stopped {
   /** False if the directory has no deployment. */
@@ -25,6 +26,7 @@ export interface Stopped {
 export async function stopDeployment(dir: ClusterDirectory, progress: Progress): Promise<Stopped> {
   const orphans = await orphansOf(dir.path);
   await killOrphans(orphans);
+  await endFaultsBeforeStop(dir);
   const description = orNull(() => dir.describe());
   const recorded = Object.keys(dir.running()?.pids ?? {}).map((name): Member => ({ name, port: 0 }));
   const members = description?.members ?? recorded;

@@ -1,8 +1,7 @@
 /** Decides whether a node of `sextet up` can move, and reserves its new address while the node still runs. */
 import { X509Certificate } from 'node:crypto';
-import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
-import { type AddressInfo, connect, createServer, isIPv4 } from 'node:net';
+import { isIPv4 } from 'node:net';
 import { resolve } from 'node:path';
 import { busPortOf, choosePorts, LOCALHOST, requireInRange, startAnywhere } from '../../deploy/ports.js';
 import { defaultOf, isSecure, valueIn, withSettings } from '../../deploy/redis-conf.js';
@@ -13,10 +12,9 @@ import { onHomePorts } from '../up/home-ports.js';
 import { addressOfMember, beforeMove, hostSettings, movedTo } from '../up/moved-nodes.js';
 import { describePortOwner } from '../up/port-owner.js';
 import { orNull, UserError, withFile } from '../user-error.js';
-import { within } from '../wait.js';
 import { isFreeFor, type PortClaims } from './port-claims.js';
+import { loopbackProblem } from '../net/loopback-address.js';
 
-const CONNECT_TIMEOUT_MS = 2_000;
 /** With one of these, the port that others use would not move with the node. */
 const FIXED_PORTS = ['port', 'tls-port', 'bus-port', 'client-port', 'client-tls-port']
   .map((name) => `cluster-announce-${name}`)
@@ -103,27 +101,6 @@ async function objectionToHost(dir: ClusterDirectory, member: Member, host: stri
   const path = resolve(dir.dirOf(member), valueIn(config, 'tls-cert-file') ?? '');
   if (isSecure(config) && !orNull(() => withFile(path, () => new X509Certificate(readFileSync(path)).checkIP(host))))
     return `its TLS certificate is not valid for ${host}. ${usePort}`;
-  const source = await sourceOfConnectionTo(host);
-  if (source === null) return `this system has no address ${host}. macOS has only 127.0.0.1 by default. ${usePort}`;
-  // The node would take that source for the address of each peer, and protected mode would refuse its clients.
-  return source === LOCALHOST ? null : `this system connects to ${host} from ${source}, not ${LOCALHOST}. ${usePort}`;
-}
-
-/** Listens on a host and connects to that listener. Returns null if either fails. */
-async function sourceOfConnectionTo(host: string): Promise<string | null> {
-  const server = createServer((socket) => socket.on('error', () => {}).end());
-  const attempt = async (): Promise<string | undefined> => {
-    await once(server.listen(0, host), 'listening');
-    const socket = connect((server.address() as AddressInfo).port, host).unref();
-    await once(socket, 'connect');
-    const { localAddress } = socket;
-    socket.destroy();
-    return localAddress;
-  };
-  const source = await within(
-    CONNECT_TIMEOUT_MS,
-    attempt().catch(() => null),
-  );
-  server.close();
-  return source ?? null;
+  const problem = await loopbackProblem(host);
+  return problem && `${problem}. ${usePort}`;
 }

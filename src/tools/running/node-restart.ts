@@ -29,35 +29,28 @@ import { reserveAddress } from './new-address.js';
 import { type Deployment, type Starter, stopOrThrow, withStarter } from './node-control.js';
 import { requireUnlocked } from './node-locks.js';
 import { PortClaims } from './port-claims.js';
-
-export interface NodeChange {
-  /** 0 picks a free port. */
-  readonly port?: number | undefined;
-  /** An address in 127.0.0.0/8. */
-  readonly host?: string | undefined;
-  /** An image, such as `redis:8`. */
-  readonly like?: string | undefined;
-}
+import { isSeparated } from '../faults/in-force.js';
+import { makeReachable } from '../faults/local.js';
+import type { RestartOptions } from '../../faults/words.js';
 
 /** A replica connects once a second. A full sync may take longer, and is not waited for. */
 const FOLLOW_POLLING = { everyMs: 50, atMostMs: 10_000 };
 
 /**
  * Restarts the members one after another, and starts those that are stopped. Returns them as cluster.json now has them.
- * A change that cannot work is refused before any node stops.
+ * A new address is for one member only. A change that cannot work is refused before any node stops.
  */
 export async function restartMembers(
   deployment: Deployment,
   members: readonly Member[],
-  change: NodeChange,
+  change: RestartOptions,
   progress: Progress,
 ): Promise<Member[]> {
   const { dir } = deployment;
-  const isMove = change.port !== undefined || change.host !== undefined;
-  if (isMove && members.length !== 1) throw new UsageError('--port and --host apply to exactly one node');
   const [claims, cleanUp] = [new PortClaims(), snapshotCleanupFor(dir)];
   const current = (): Deployment => ({ ...deployment, description: dir.describe() ?? deployment.description });
   const restartAll = async (start: Starter): Promise<Member[]> => {
+    await makeReachable(dir, members);
     const planned = await plan(current(), members, change, claims, progress);
     for (const [i, member] of planned.entries()) {
       await restart(current(), member, change, start, progress).catch((error) => {
@@ -78,7 +71,7 @@ export async function restartMembers(
   }
 }
 
-function hasChange({ port, host, like }: NodeChange): boolean {
+function hasChange({ port, host, like }: RestartOptions): boolean {
   return (port ?? host ?? like) !== undefined;
 }
 
@@ -98,7 +91,7 @@ async function withNodes<T>(
 function plan(
   deployment: Deployment,
   members: readonly Member[],
-  change: NodeChange,
+  change: RestartOptions,
   claims: PortClaims,
   progress: Progress,
 ): Promise<Member[]> {
@@ -147,7 +140,7 @@ async function checkLike(
 async function restart(
   deployment: Deployment,
   next: Member,
-  change: NodeChange,
+  change: RestartOptions,
   start: Starter,
   progress: Progress,
 ): Promise<void> {
@@ -194,6 +187,7 @@ async function stop(deployment: Deployment, member: Member, progress: Progress):
 
 /** The next node of a rolling restart must not stop before its shard has recovered from this one. */
 async function untilFollowed(deployment: Deployment, member: Member, progress: Progress): Promise<void> {
+  if (isSeparated(deployment.dir)) return;
   let laggard: string | null = null;
   const check = async (): Promise<true | null> => {
     laggard = await withSurvey(deployment, (survey) => describeLaggard(survey, member)).catch((error) => {

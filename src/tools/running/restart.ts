@@ -1,14 +1,15 @@
 /** Starts the stopped nodes of a running cluster, either directly or through the `sextet up` that owns it. */
 import type { ServerCommand } from '../../deploy/spawn.js';
 import { completeDetached, connectAndForm } from '../up/cluster.js';
-import type { ClusterDirectory } from '../up/cluster-directory.js';
+import type { ClusterDescription, ClusterDirectory } from '../up/cluster-directory.js';
 import type { Progress } from '../up/manager.js';
 import { orNull, UserError } from '../user-error.js';
 import { pause } from '../wait.js';
 import { askLauncher, claimDirectory, type DirectoryClaim, type LauncherResponse } from './directory-claim.js';
 import { discoverNodes, isRunning, pausedNodes, recordedNodes, stopNodes } from './discovery.js';
-import { setPaused } from './processes.js';
+import { isPaused, setPaused } from './processes.js';
 import { describeKilled } from './stop.js';
+import { isSeparated } from '../faults/in-force.js';
 
 /** How long to wait for another `sextet up` before showing a "waiting" message. */
 const SILENT_WAIT_MS = 300;
@@ -56,8 +57,19 @@ async function resumePaused(dir: ClusterDirectory, progress: Progress): Promise<
     await setPaused(pid, false);
     progress.note(`Resumed ${member.name}, which was paused.`);
   }
-  // A replica may have taken over meanwhile. If a node is stopped or still joining, its start does the waiting.
-  if (recordedNodes(dir, description.members).every(isRunning) && !description.joining?.length)
+  await untilAgreed(dir, description, progress);
+}
+
+/** Waits after the end of a fault, during which a replica may have taken over. */
+export async function untilAgreed(
+  dir: ClusterDirectory,
+  description: ClusterDescription,
+  progress: Progress,
+): Promise<void> {
+  const nodes = recordedNodes(dir, description.members);
+  if (isSeparated(dir) || nodes.some(({ pid }) => pid !== null && isPaused(pid))) return;
+  // If a node is stopped or still joining, its start does the waiting.
+  if (nodes.every(isRunning) && !description.joining?.length)
     await connectAndForm(dir, description, [], description.members, [], progress);
 }
 

@@ -26,7 +26,6 @@ import { LOG_SUFFIXES } from '../../node/cluster/state-record.js';
 import { asFileError } from '../../server/file-error.js';
 import type { Login } from '../net/connection.js';
 import {
-  needsOwnMark,
   configText,
   defaultOf,
   isSecure,
@@ -455,7 +454,8 @@ export class ClusterDirectory {
    */
   loginOf(description: ClusterDescription): Login {
     const { password, tlsFiles } = this.accessOf(description);
-    return { password, tls: tlsFiles && tlsOf(tlsFiles), hasService: needsOwnMark(this.firstConfig) };
+    // The mark also keeps the faults that are meant for applications away.
+    return { password, tls: tlsFiles && tlsOf(tlsFiles), hasService: true };
   }
 
   /** The redis.conf of the first node that has one, or ''. */

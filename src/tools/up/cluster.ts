@@ -31,6 +31,8 @@ import { counted, orNull, UserError } from '../user-error.js';
 import { type Origins, type UserSettings, userSettingsOf, withOrigin } from './user-settings.js';
 import { until } from '../wait.js';
 import { LIKE_DIRECTIVES, withoutOwnLike } from './own-like.js';
+import { isSeparated, prepareFaultFiles, unreachableNodes } from '../faults/in-force.js';
+import { endFaultsBeforeStop } from '../faults/local.js';
 
 export interface StartOptions extends Layout, PortOptions, UserSettings {
   /** Further fields for cluster.json. */
@@ -106,6 +108,7 @@ async function tryStartCluster(
   let origins: Origins = new Map();
   let undo = (_keepsData: boolean): void => {};
   const stop = async (stopProgress?: Progress) => {
+    await endFaultsBeforeStop(dir);
     const killed = await children.stop(loginOf(dir), stopProgress);
     claims.drop();
     dir.clearRunning();
@@ -136,6 +139,7 @@ async function tryStartCluster(
     await dir.prepare(description, settings, options.metricsPort ?? null, options.firstSettings);
     if (dir.usersHash !== description.usersHash)
       dir.record((description = { ...description, usersHash: dir.usersHash }));
+    prepareFaultFiles(dir, false);
     dir.loginOf(description); // throws if a certificate is unreadable
     const fromAof = await recoverData(dir, description, description.members, previous === null, progress);
     await regroupNodes(dir, description, options.server, fromAof, progress);
@@ -259,19 +263,21 @@ async function restartNodes(
     if (taken === undefined) continue;
     throw new UserError(`Cannot restart ${name}: port ${taken} is in use by ${await describePortOwner(taken)}`);
   }
-  // Recovery fails if it needs the data of a paused node.
+  // Recovery fails if it needs the data of a paused or unreachable node.
   const paused = only ? pausedNodes(dir, description.members).map(({ member }) => member) : [];
-  const others = description.members.filter((member) => !missing.includes(member) && !paused.includes(member));
+  const silent = [...paused, ...unreachableNodes(dir, description.members)];
+  const others = description.members.filter((member) => !missing.includes(member) && !silent.includes(member));
   // A node that cannot be asked may have the newest data, so nothing starts without it.
   for (const member of others) (await openRunning(dir, member, dir.loginOf(description))).close();
   reportLostNodes(dir, description, progress);
   if (!description.standalone) restoreNodesConfs(dir, description, missing, progress);
   const marked = withJoining(dir, dir.withCurrentPath(description), missing);
   await dir.prepare(marked, []); // recreates deleted node directories
+  prepareFaultFiles(dir, true);
   const fromAof = await recoverData(dir, description, missing, false, progress);
   progress.step(`starting ${due.map(({ name }) => name).join(', ')}`);
   const processes = children.start(due, fromAof);
-  if (due.length + others.length < description.members.length) {
+  if (due.length + others.length < description.members.length || isSeparated(dir)) {
     await Promise.all(processes.map((node) => whenServing(dir, description, node, fromAof)));
     return processes;
   }
@@ -283,7 +289,7 @@ async function restartNodes(
 /** The time in which a restarted primary begins to accept writes, unless the cluster is down. */
 const REJOIN_POLLING = { everyMs: 15, atMostMs: 3_000 };
 
-/** Waits for one node, because the nodes cannot agree while some of them are stopped or paused. */
+/** Waits for one node, because the nodes cannot agree while some of them are stopped, paused or cut off. */
 async function whenServing(
   dir: ClusterDirectory,
   description: ClusterDescription,

@@ -29,7 +29,7 @@ const HEAD_BYTES = 4096;
 /** What the user may give a node before its first start. */
 const DATA_FILE = /\.(rdb|aof)(\.|$)|^appendonlydir(\.|$)/;
 /** What a failed first start, or the Finder, leaves beside that data. */
-const LEFTOVER = /^(node\.log|pending-start\.json|\.DS_Store|.*\.lock)$/;
+const LEFTOVER = /^(node\.log|pending-start\.json|faults(-applied)?\.json|\.DS_Store|.*\.lock)$/;
 
 /** True if sextet has written the file. */
 export function isOwn(dir: string, name: OwnName): boolean {

@@ -90,7 +90,6 @@ test('unsupported methods and invalid options are rejected', async () => {
   const server = await startServer({ isolation });
   onTestFinished(() => server.close());
   await expect(server.advance(1)).rejects.toThrow("advance() is not supported with isolation: 'process'");
-  expect(() => server.disturb('GET', {})).toThrow('disturb() is not supported');
   await expect(startServer({ isolation, config: { 'max-memory': 1 } })).rejects.toThrow(/max-memory 1'\nBad directive/);
   for (const config of [{}, { requirepass: 's' }])
     await expect(startServer({ isolation, port: server.port, config })).rejects.toThrow('Address already in use');

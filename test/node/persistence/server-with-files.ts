@@ -1,5 +1,5 @@
 /** Starts a standalone node on existing files, to simulate a restart. */
-import { DEAD_LINK } from '../../../src/embed/in-process/host.js';
+import { DEAD_LINK } from '../../../src/faults/node-network.js';
 import { FileError, type Files, type AppendFile } from '../../../src/base/host.js';
 import type { Node } from '../../../src/node/node.js';
 import { nodeOn, TestConnection, TestHost } from '../../support/test-node.js';

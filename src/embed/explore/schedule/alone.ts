@@ -1,6 +1,6 @@
 /** `expiry`, `pause` and `crash` for a function without `together`. Their cases count commands, as other faults do. */
 import type { Client } from '../../../node/client.js';
-import type { DisturbedNode } from '../../in-process/disturbed-node.js';
+import type { InProcessNode } from '../../in-process/node.js';
 import type { Injector } from '../run.js';
 import { CRASHED } from './gate.js';
 import { outlast } from './keys.js';
@@ -28,7 +28,7 @@ export const CRASH: Injector = {
   },
 };
 
-function refuse(node: DisturbedNode, client: Client): false {
+function refuse(node: InProcessNode, client: Client): false {
   client.discardTransaction();
   node.out.error(CRASHED);
   return false;

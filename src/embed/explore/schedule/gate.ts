@@ -12,7 +12,8 @@ import { COMMAND, PROTOCOL_ERROR, RequestParser } from '../../../resp/reader.js'
 import { encodeRequest } from '../../../resp/reply-reader.js';
 import type { Request } from '../../../resp/request.js';
 import { feed } from '../../in-process/direct-client.js';
-import { type DisturbedNode, type InputGate, isApplication, linkOf } from '../../in-process/disturbed-node.js';
+import { isApplication, linkOf } from '../../../faults/disturbed-node.js';
+import type { InProcessNode, InputGate } from '../../in-process/node.js';
 import type { Link } from '../../relay/link.js';
 import type { Relay } from '../../relay/relays.js';
 import { isApplicationCommand, lacksScript, recordOf, type SeenCommand } from '../commands.js';
@@ -58,7 +59,7 @@ export class Gate implements InputGate {
   /** `report` is called with null for traffic that is not a step. */
   constructor(private readonly report: (event: Event | null) => void) {}
 
-  takes(node: DisturbedNode, client: Client, length: number): boolean {
+  takes(node: InProcessNode, client: Client, length: number): boolean {
     let connection = this.byClient.get(client);
     if (connection?.isFeeding || client.gone || client.migration !== null || client.peerChannel !== null) return false;
     if (connection === undefined) {
@@ -69,7 +70,7 @@ export class Gate implements InputGate {
     return true;
   }
 
-  private add(node: DisturbedNode, client: Client): GatedConnection {
+  private add(node: InProcessNode, client: Client): GatedConnection {
     const connection = new GatedConnection(++this.lastId, node, client, this.report);
     this.byClient.set(client, connection);
     this.byId.set(connection.id, connection);
@@ -77,7 +78,7 @@ export class Gate implements InputGate {
   }
 
   /** Takes the connections that can get output without a further request: those of workers and subscribers. */
-  takeListeners(node: DisturbedNode): void {
+  takeListeners(node: InProcessNode): void {
     for (const client of node.clients.all.values()) {
       const isListening = client.waiter !== null || client.isSubscribed;
       if (isListening && isApplication(client) && !this.byClient.has(client) && client.parser?.idle !== false)
@@ -164,7 +165,7 @@ class GatedConnection implements HeldConnection {
 
   constructor(
     readonly id: number,
-    private readonly node: DisturbedNode,
+    private readonly node: InProcessNode,
     private readonly client: Client,
     private readonly report: (event: Event | null) => void,
   ) {

@@ -3,10 +3,10 @@ import { viewOf } from '../../../base/bytes.js';
 import type { Database } from '../../../keyspace/database.js';
 import { NONE } from '../../../keyspace/entry.js';
 import { SLOT_COUNT } from '../../../slots/slot-set.js';
-import type { DisturbedNode } from '../../in-process/disturbed-node.js';
+import type { InProcessNode } from '../../in-process/node.js';
 
 export interface KeyRef {
-  readonly node: DisturbedNode;
+  readonly node: InProcessNode;
   readonly database: number;
   readonly name: Buffer;
 }
@@ -44,7 +44,7 @@ export function volatileOf(keys: Iterable<KeyRef>): VolatileKey[] {
   return volatile.sort((a, b) => a.expireAt - b.expireAt);
 }
 
-export function allVolatileKeys(node: DisturbedNode): VolatileKey[] {
+export function allVolatileKeys(node: InProcessNode): VolatileKey[] {
   const { engine } = node;
   const keys: VolatileKey[] = [];
   for (let database = 0; database < engine.databaseCount; database++) {

@@ -1,6 +1,6 @@
 /** Finds the commands to which the faults of alone.ts apply. */
 import type { Client } from '../../../node/client.js';
-import type { DisturbedNode } from '../../in-process/disturbed-node.js';
+import type { InProcessNode } from '../../in-process/node.js';
 import type { Openings, SeenCommand } from '../commands.js';
 import { idOf, isLongLived, type KeyRef, volatileOf } from './keys.js';
 
@@ -12,7 +12,7 @@ export class OpeningFinder {
   /** The expiry time that each key had before the run first named it. */
   private readonly initial = new Map<string, number | undefined>();
 
-  before(command: SeenCommand, node: DisturbedNode, client: Client): Openings | undefined {
+  before(command: SeenCommand, node: InProcessNode, client: Client): Openings | undefined {
     if (client.transaction !== null && command.name !== 'exec') return undefined;
     const keys = command.keys.map((name) => ({ node, database: client.database, name }));
     for (const key of keys)

@@ -4,7 +4,7 @@ import { realMonotonicMs } from '../../../server/real-timers.js';
 import { within } from '../../../tools/wait.js';
 import { SextetError } from '../../error.js';
 import type { EmbeddedCluster } from '../../in-process/cluster.js';
-import type { DisturbedNode } from '../../in-process/disturbed-node.js';
+import type { InProcessNode } from '../../in-process/node.js';
 import type { EmbeddedServer } from '../../in-process/server.js';
 import { nextIteration } from '../../in-process/virtual-clock.js';
 import { flushLoopback } from '../../loopback.js';
@@ -98,7 +98,7 @@ export class ScheduleRunner {
     return this.gate.relayUse;
   }
 
-  private get nodes(): DisturbedNode[] {
+  private get nodes(): InProcessNode[] {
     return this.servers.flatMap(({ instance }) => instance?.node ?? []);
   }
 

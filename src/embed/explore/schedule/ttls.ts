@@ -4,7 +4,7 @@
  * `expiry` leaves the clock alone, and stands for a run whose steps happened later. A step can be delayed only while
  * the keys that it has found still exist, and that limits how long the TTLs set until then can last.
  */
-import type { DisturbedNode } from '../../in-process/disturbed-node.js';
+import type { InProcessNode } from '../../in-process/node.js';
 import type { Command } from './gate.js';
 import {
   allVolatileKeys,
@@ -63,7 +63,7 @@ export class Ttls {
   private readonly fresh = new Map<string, VolatileKey & { maxDelayMs: number }>();
   private readonly usedBy: Map<string, KeyRef>[] = [];
 
-  begin(primaries: readonly DisturbedNode[]): void {
+  begin(primaries: readonly InProcessNode[]): void {
     this.call++;
     this.initial = primaries.flatMap(allVolatileKeys).sort((a, b) => a.expireAt - b.expireAt);
     this.expirePlanned('start');

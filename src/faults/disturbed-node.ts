@@ -6,23 +6,27 @@
  * run, and other commands are not slowed down. A lost request or reply is a fault of the network, so it applies when
  * the request arrives, even if a transaction only queues the command. So does an error with which a server refuses a
  * command: it makes EXEC abort.
+ *
+ * HOT path: `received` and `execute`, for every node of `sextet up`.
  */
-import { Glob } from '../../base/glob.js';
-import type { Handler } from '../../commands/handler.js';
-import { findKeys, hasKeys, KeyPositions } from '../../commands/keys.js';
-import { FLAG } from '../../commands/row.js';
-import type { Command } from '../../commands/table.js';
-import type { Client } from '../../node/client.js';
-import type { Connection } from '../../node/connections/base-client.js';
-import { Node } from '../../node/node.js';
-import type { Request } from '../../resp/request.js';
-import { SextetError } from '../error.js';
-import type { Disturbance } from '../public.js';
-import { DelayedConnection } from './delayed-connection.js';
-import { DirectClient } from './direct-client.js';
-import type { EmbeddedHost } from './host.js';
+import { Glob } from '../base/glob.js';
+import type { Host } from '../base/host.js';
+import type { Handler } from '../commands/handler.js';
+import { findKeys, hasKeys, KeyPositions } from '../commands/keys.js';
+import { FLAG } from '../commands/row.js';
+import type { Command, CommandGroup } from '../commands/table.js';
+import type { Client } from '../node/client.js';
+import type { Config } from '../node/config/config.js';
+import type { Connection } from '../node/connections/base-client.js';
+import { Node } from '../node/node.js';
+import type { Request } from '../resp/request.js';
+import type { Disturbance, DisturbedCommand } from './actions.js';
+import { DelayedConnection, type Delivery } from './delayed-connection.js';
+import type { NodeNetwork, Receiver } from './node-network.js';
+import type { Opener } from './openers.js';
 
 interface Fault extends Disturbance {
+  readonly given: DisturbedCommand;
   /** Null stands for every command that has keys. */
   readonly command: Command | null;
   readonly keyPattern: Glob | null;
@@ -31,22 +35,14 @@ interface Fault extends Disturbance {
   skipsLeft: number;
 }
 
-/** Sees each request of an application before it runs. Returns false to keep it from running. */
-export type RequestFilter = (node: DisturbedNode, request: Request, client: Client) => boolean;
-
-/** Can delay the input of applications, as a network does. A filter cannot see what follows a postponed request. */
-export interface InputGate {
-  /** Returns true if it has copied the first `length` bytes of the node's read buffer, to pass them on later. */
-  takes(node: DisturbedNode, client: Client, length: number): boolean;
-  /** Returns true if it still has input of the client, and will report the end of the connection after that. */
-  takesEnd(client: Client): boolean;
-}
-
 /**
  * The commands that work during an outage. A test in another language has only the server's port, so it must be able to
  * log in and end the outage.
  */
 const DURING_OUTAGE = /^(sextet\|.*|auth|hello|select|client\|set(name|info))$/;
+
+/** Only other nodes send these, so a disturbance that names one is meant for them. */
+const OF_NODES = /^(psync|sync|replconf|restore-asking)$/;
 
 /** The errors of the checks before a command (Redis: processCommand). All others arise while it runs. */
 const REFUSAL = new RegExp(
@@ -55,9 +51,8 @@ const REFUSAL = new RegExp(
 );
 
 export class DisturbedNode extends Node {
-  declare readonly host: EmbeddedHost;
-  /** The clients that wait for the reply to a SEXTET command. */
-  readonly controllers = new Set<Client>();
+  /** Called when a disturbance has been used up. */
+  onUsedUp: () => void = () => {};
   /** The newest fault comes first, and takes precedence. */
   private faults: Fault[] = [];
   private drops: Fault[] = [];
@@ -70,28 +65,43 @@ export class DisturbedNode extends Node {
   hasOutage = false;
   private readonly keyPositions = new KeyPositions();
 
+  private readonly receiver: Receiver<Client> = {
+    readBuffer: this.requestHandler.readBuffer,
+    received: (client, length) => this.arrived(client, length),
+  };
+
+  constructor(
+    host: Host,
+    config: Config,
+    readonly network: NodeNetwork,
+    extraGroups: readonly CommandGroup[] = [],
+  ) {
+    super(host, config, extraGroups);
+    network.clients = () => this.clients.all.values();
+  }
+
   override accept(link: Connection): Client | null {
-    return super.accept(new DelayedConnection(link, this.host));
-  }
-
-  /** Accepts a connection to which no fault applies. */
-  acceptUndisturbed(link: Connection): Client | null {
-    return super.accept(link);
-  }
-
-  /** A sentinel kills the clients of a server that it reconfigures, but SEXTET SETTLE must still get its reply. */
-  override drop(client: Client): void {
-    if (!this.controllers.has(client)) super.drop(client);
+    return super.accept(this.network.wrap(link));
   }
 
   override received(client: Client, length: number): void {
-    const gate = this.host.context.inputGate;
-    if (gate === undefined || !isApplication(client) || !gate.takes(this, client, length))
-      super.received(client, length);
+    this.network.received(this.receiver, client, length);
+  }
+
+  /** Like `received`, once the bytes have passed the network. */
+  protected arrived(client: Client, length: number): void {
+    super.received(client, length);
   }
 
   override ended(client: Client): void {
-    if (!this.host.context.inputGate?.takesEnd(client)) super.ended(client);
+    this.network.afterInput(client, () => super.ended(client));
+  }
+
+  override disconnected(client: Client): void {
+    this.network.afterInput(client, () => {
+      this.network.forget(client);
+      super.disconnected(client);
+    });
   }
 
   override gone(client: Client): void {
@@ -102,15 +112,21 @@ export class DisturbedNode extends Node {
   }
 
   override execute(request: Request, client: Client): void {
-    if (
-      this.host.context.requestFilter === undefined &&
-      this.faults.length + this.ending.size + this.admitted.size + this.silenced.size === 0
-    )
+    if (!this.hasFilter && this.faults.length + this.ending.size + this.admitted.size + this.silenced.size === 0)
       return super.execute(request, client);
     if (!this.admitted.delete(client) && (!this.admits(request, client) || this.refusesInMulti(request, client)))
       return;
     super.execute(request, client);
     if (client.postponed) this.admitted.add(client);
+  }
+
+  protected get hasFilter(): boolean {
+    return false;
+  }
+
+  /** Returns false to keep a request of an application from running. */
+  protected filter(_request: Request, _client: Client): boolean {
+    return true;
   }
 
   private admits(request: Request, client: Client): boolean {
@@ -119,33 +135,34 @@ export class DisturbedNode extends Node {
       postpone(client);
       return false;
     }
-    if (isApplication(client) && this.host.context.requestFilter?.(this, request, client) === false) return false;
+    if (isApplication(client) && !this.filter(request, client)) return false;
     const command = this.table.commands[request.command];
-    const { link } = client;
-    if (command === undefined || !(link instanceof DelayedConnection) || client.isReplica) return true;
+    if (command === undefined || !isDisturbable(client, command) || client.isReplica) return true;
     if (this.drops.length === 0 || this.redirects(request, client)) return true;
     const fault = this.takeFault(this.drops, command, request);
     if (fault === undefined) return true;
     if (fault.drop === 'reply' && !this.mayBlock(request, client)) this.loseEarlierReplies();
     if (fault.delayMs) {
       this.replyQueue.sendNow(client);
-      link.delay(fault.delayMs);
+      linkOf(client).delay(fault.delayMs);
     }
-    if (fault.silence) this.silence(client);
-    else if (fault.drop === 'reply') this.endAtReply(client, 'discard');
-    else this.endBeforeRequest(client);
-    return fault.drop === 'reply';
+    linkOf(client).resets = fault.reset === true;
+    const delivery = fault.drop === 'mid-reply' ? 'half' : 'discard';
+    if (fault.silence) this.silence(client, delivery);
+    else if (fault.drop === 'request') this.endBeforeRequest(client);
+    else this.endAtReply(client, delivery);
+    return fault.drop !== 'request';
   }
 
   /** Replies with an injected refusal instead of queuing the request. */
   private refusesInMulti(request: Request, client: Client): boolean {
-    if (client.transaction === null || !(client.link instanceof DelayedConnection) || client.fromPrimary) return false;
+    if (client.transaction === null || !isDisturbable(client, null) || client.fromPrimary) return false;
     const refusals = this.faults.filter(({ isRefusal }) => isRefusal);
     if (refusals.length === 0 || !this.isWellFormed(request) || this.redirects(request, client)) return false;
     const command = this.table.commands[request.command]!;
     const fault = command.name === 'exec' ? undefined : this.takeFault(refusals, command, request);
     if (fault?.error === undefined) return false;
-    if (fault.delayMs) client.link.delay(fault.delayMs);
+    if (fault.delayMs) linkOf(client).delay(fault.delayMs);
     this.dispatcher.refuse(request, client, fault.error);
     return true;
   }
@@ -179,7 +196,7 @@ export class DisturbedNode extends Node {
    * Makes the request that is about to run the last one of its connection. Earlier replies are delivered. `onReply` is
    * called when the request's own reply is about to be written, which for a blocking command can be much later.
    */
-  endAtReply(client: Client, reply: 'send' | 'discard', onReply: () => void = () => {}): void {
+  endAtReply(client: Client, reply: Delivery, onReply: () => void = () => {}): void {
     let hasReply = false;
     const end = (): void => {
       if (hasReply) return;
@@ -192,8 +209,9 @@ export class DisturbedNode extends Node {
     linkOf(client).endSilently();
     linkOf(client).intercept(client.heldBytes, () => {
       if (client.waiter !== null) return 'send'; // a push message to a client that is still blocked
+      const isRest = hasReply && reply === 'half';
       end();
-      return reply;
+      return isRest ? 'discard' : reply;
     });
     if (client.replies !== 'on') end();
   }
@@ -204,11 +222,12 @@ export class DisturbedNode extends Node {
   }
 
   /** Keeps the connection open, but lets nothing pass after the earlier replies, like a firewall that has lost it. */
-  silence(client: Client): void {
+  silence(client: Client, first: Delivery = 'discard'): void {
+    let writes = 0;
     this.replyQueue.sendNow(client);
     this.silenced.add(client);
     linkOf(client).endSilently();
-    linkOf(client).intercept(client.heldBytes, () => 'discard');
+    linkOf(client).intercept(client.heldBytes, () => (writes++ === 0 ? first : 'discard'));
   }
 
   /** A silent connection cannot resume, because its client would match later replies with the lost requests. */
@@ -220,30 +239,39 @@ export class DisturbedNode extends Node {
     return [...this.clients.all.values()].filter(isApplication);
   }
 
-  disturb(name: string, disturbance: Disturbance): void {
+  get disturbed(): DisturbedCommand[] {
+    return this.faults.map(({ given }) => given);
+  }
+
+  /** Returns why the command cannot be disturbed, or null. */
+  disturb(name: string, disturbance: Disturbance): string | null {
     const { key, times = 1, skip = 0 } = disturbance;
-    const command = name === '*' ? null : this.commandNamed(name);
+    const command = name === '*' ? null : this.table.byName(Buffer.from(name.replace(' ', '|')));
+    if (command === null && name !== '*') return `Cannot disturb unknown command '${name}'`;
     if (command !== null && key !== undefined && !hasKeys(command))
-      throw new SextetError('INVALID_ARGUMENT', `Cannot disturb '${name}' by key, because the command has no keys`);
+      return `Cannot disturb '${name}' by key, because the command has no keys`;
     const keyPattern = key === undefined ? null : new Glob(Buffer.from(key));
     const others = this.faults.filter((fault) => fault.command !== command || fault.key !== key);
     const isRefusal = REFUSAL.test(disturbance.error ?? '');
-    const fault = { ...disturbance, command, keyPattern, isRefusal, callsLeft: times, skipsLeft: skip };
-    if (fault.silence) fault.drop ??= 'request';
+    const given = { command: name, disturbance };
+    const fault = { ...disturbance, given, command, keyPattern, isRefusal, callsLeft: times, skipsLeft: skip };
+    if (fault.silence || fault.reset) fault.drop ??= 'request';
     this.setFaults([fault, ...others]);
+    return null;
   }
 
-  private commandNamed(name: string): Command {
-    const command = this.table.byName(Buffer.from(name.replace(' ', '|')));
-    if (command === null) throw new SextetError('INVALID_ARGUMENT', `Cannot disturb unknown command '${name}'`);
-    return command;
+  /** Returns the number of connections that it has closed. A monitor stays, because a test reads it. */
+  dropApplications(): number {
+    const clients = this.applications.filter((client) => !client.monitor && !client.closing);
+    for (const client of clients) this.drop(client);
+    return clients.filter(({ gone }) => gone).length;
   }
 
   setOutage(hasOutage: boolean): void {
     this.hasOutage = hasOutage;
     this.setFaults(this.faults);
     if (!hasOutage) return;
-    for (const client of this.applications) this.drop(client);
+    for (const client of [...this.clients.all.values()]) if (isHitByOutage(client)) this.drop(client);
   }
 
   clearDisturbances(): void {
@@ -266,16 +294,17 @@ export class DisturbedNode extends Node {
     return this.service?.handlerOf(command) ?? command.run;
   }
 
-  /** Commands from scripts, the AOF or the primary have no `DelayedConnection`, so faults do not apply to them. */
   private disturbedHandler(command: Command<Handler>, faults: readonly Fault[]): Handler {
     const run = this.handlerOf(command);
     const isExec = command.name === 'exec';
     // `refusesInMulti` has counted the commands of a transaction, and a suspended EXEC was counted when it began.
     const uncounted = faults.filter(({ isRefusal }) => !isRefusal && !isExec);
     return (request, reply, db, session) => {
-      const { link, inExec, transaction } = session as Client;
+      const { inExec, transaction } = session as Client;
       const candidates = inExec || (transaction !== null && !isExec) ? uncounted : faults;
-      const fault = link instanceof DelayedConnection ? this.takeFault(candidates, command, request) : undefined;
+      const fault = isDisturbable(session as Client, command)
+        ? this.takeFault(candidates, command, request)
+        : undefined;
       if (fault === undefined) return run(request, reply, db, session);
       if (fault.delayMs) linkOf(session as Client).delay(fault.delayMs);
       if (fault.error === undefined) return run(request, reply, db, session);
@@ -291,7 +320,9 @@ export class DisturbedNode extends Node {
       if (!appliesTo(fault, command)) continue;
       if (keyPattern !== null && !this.keysOf(request).some((key) => keyPattern.matches(key))) continue;
       if (fault.skipsLeft-- > 0) continue;
-      if (--fault.callsLeft <= 0) this.setFaults(this.faults.filter((each) => each !== fault));
+      if (--fault.callsLeft > 0) return fault;
+      this.setFaults(this.faults.filter((each) => each !== fault));
+      this.onUsedUp();
       return fault;
     }
     return undefined;
@@ -320,17 +351,32 @@ export function linkOf(client: Client): DelayedConnection {
   return client.link as DelayedConnection;
 }
 
-/** False for scripts, the AOF, replication links and the connections of the embedded API. */
-export function isApplication({ link, isReplica }: Client): boolean {
-  return link instanceof DelayedConnection && !(link.link instanceof DirectClient) && !isReplica;
+/** Scripts, the AOF and the link to the primary have no opener. A connection without input counts as an application. */
+function openerOf({ link }: Client): Opener | null {
+  return link instanceof DelayedConnection ? (link.opener ?? 'application') : null;
+}
+
+/** A real server sends no mark, so its link stops being an application only when it has become a replica. */
+export function isApplication(client: Client): boolean {
+  return openerOf(client) === 'application' && !client.isReplica;
+}
+
+function isHitByOutage(client: Client): boolean {
+  return isApplication(client) || openerOf(client) === 'sentinel';
+}
+
+function isDisturbable(client: Client, command: Command | null): boolean {
+  const opener = openerOf(client);
+  return opener === 'application' || opener === 'api' || (opener === 'node' && OF_NODES.test(command?.name ?? ''));
 }
 
 function disconnecting(run: Handler): Handler {
   return (request, reply, db, session) =>
-    isApplication(session as Client) ? session.closeAfterReply() : run(request, reply, db, session);
+    isHitByOutage(session as Client) ? session.closeAfterReply() : run(request, reply, db, session);
 }
 
 /** A fault for a container command, such as CONFIG, applies to all of its subcommands. */
 function appliesTo(fault: Fault, command: Command): boolean {
-  return fault.command === null ? hasKeys(command) : fault.command === command || fault.command === command.container;
+  if (fault.command === null) return hasKeys(command) && !OF_NODES.test(command.name);
+  return fault.command === command || fault.command === command.container;
 }

@@ -1,0 +1,37 @@
+/** Finds the faults in force for `status` and `doctor`, so that nobody debugs a forgotten one. */
+import { type Address, isLoopback } from '../../client/address.js';
+import { describeFaults, withoutPauses } from '../../faults/describe.js';
+import { faultsInForce } from '../../tools/faults/local.js';
+import { deploymentOn } from '../../tools/running/deployments.js';
+import type { ClusterDirectory } from '../../tools/up/cluster-directory.js';
+import { orNull } from '../../tools/user-error.js';
+import { currentShell, formatCommand, program } from '../cluster/shell-command.js';
+import { execDeploymentsOf } from '../exec/control.js';
+
+export interface NamedFaults {
+  readonly lines: readonly string[];
+  /** Null inside `exec`. */
+  readonly dir: ClusterDirectory | null;
+}
+
+export function faultsIn(dir: ClusterDirectory): NamedFaults {
+  return { lines: orNull(() => describeFaults(withoutPauses(faultsInForce(dir)))) ?? [], dir };
+}
+
+/**
+ * Returns the faults of the deployment that has a server at this address, if `up` or the surrounding `exec` runs it.
+ */
+export async function faultsAt({ host, port }: Address): Promise<NamedFaults> {
+  const none = { lines: [], dir: null };
+  if (!isLoopback(host)) return none;
+  const inherited = await execDeploymentsOf().catch(() => []);
+  const own = inherited.find(({ nodes }) => nodes.some((node) => node.port === port));
+  if (own !== undefined) return { lines: describeFaults(withoutPauses(own.faults)), dir: null };
+  const dir = deploymentOn(port)?.deployment.dir;
+  return dir === undefined ? none : faultsIn(dir);
+}
+
+export function healCommandOf(dir: ClusterDirectory | null, root: string): string {
+  const shell = currentShell(root);
+  return dir === null ? `${program(shell)} fault heal all` : formatCommand(shell, 'fault heal all', dir.path);
+}
