@@ -17,6 +17,8 @@ if TYPE_CHECKING:
     import redis.asyncio
     from typing_extensions import Self
 
+_ADDRESS = ("url", "host", "port")
+
 
 def _milliseconds(duration: float | timedelta) -> int:
     seconds = duration.total_seconds() if isinstance(duration, timedelta) else duration
@@ -24,6 +26,10 @@ def _milliseconds(duration: float | timedelta) -> int:
         problem = f"A duration must be a non-negative number of seconds or a timedelta, not {duration!r}"
         raise SextetError(problem, "INVALID_ARGUMENT")
     return round(seconds * 1000)
+
+
+def _latency(delay: float | timedelta, jitter: float | timedelta) -> dict[str, int]:
+    return {"delayMs": _milliseconds(delay), "jitterMs": _milliseconds(jitter)}
 
 
 class Handle:
@@ -87,13 +93,15 @@ class Handle:
         times: float = 1,
         key: str | None = None,
         skip: int = 0,
-        drop: Literal["request", "reply"] | None = None,
+        drop: Literal["request", "reply", "mid-reply"] | None = None,
+        reset: bool = False,
         silence: bool = False,
     ) -> None:
         """Makes the next calls of a command fail, or reply `delay` seconds late. `key` is a glob-style pattern.
 
-        `drop` closes the connection before or after the command runs. The first `skip` calls are not affected.
-        With `silence`, the connection stays open and never answers again.
+        `drop` closes the connection before the command runs, instead of its reply, or in the middle of that. With
+        `reset`, the client gets ECONNRESET. With `silence`, the connection stays open and never answers again.
+        The first `skip` calls are not affected.
         """
         times = MAX_SAFE_INTEGER if times == math.inf else times
         fault = {
@@ -103,9 +111,18 @@ class Handle:
             "key": key,
             "skip": skip,
             "drop": drop,
+            "reset": reset,
             "silence": silence,
         }
         self._call("disturb", command, {name: value for name, value in fault.items() if value is not None})
+
+    def slow_clients(self, delay: float | timedelta, *, jitter: float | timedelta = 0) -> None:
+        """Delays requests and replies by `delay` seconds each, plus or minus up to `jitter`."""
+        self._call("slowClients", _latency(delay, jitter))
+
+    def heal(self, scope: Literal["all"] | None = None) -> None:
+        """Ends partitions, cuts, slow links and unreachable hosts. With "all", also disturbances, outages and pauses."""
+        self._call("heal", *([] if scope is None else [scope]))
 
     @overload
     def relay(self, target: str) -> str: ...
@@ -158,6 +175,14 @@ class Server(Handle):
         self.host: str = self._call("host")
         self.port: int = self._call("port")
 
+    if not TYPE_CHECKING:  # a type checker would accept every misspelled attribute
+
+        def __getattr__(self, name: str) -> Any:
+            # A restart at another address has deleted these, because the end of the test moves the server back.
+            if name in _ADDRESS:
+                return self._call(name)
+            raise AttributeError(f"'Server' object has no attribute {name!r}")
+
     def __repr__(self) -> str:
         return f"<Server {self.host}:{self.port}>"
 
@@ -206,9 +231,17 @@ class Server(Handle):
         """Simulates a crash. Writes that were not saved are lost."""
         self._call("kill")
 
-    def restart(self) -> None:
-        """Starts the server again on its port. A running server keeps its data."""
-        self._call("restart")
+    def make_unreachable(self) -> None:
+        """Open connections go silent and connection attempts hang, until heal() or a restart."""
+        self._call("makeUnreachable")
+
+    def restart(self, *, port: int | None = None, host: str | None = None, like: str | None = None) -> None:
+        """Starts the server again, optionally at another address or as another image. A running one keeps its data."""
+        options = {name: value for name, value in {"port": port, "host": host, "like": like}.items() if value is not None}
+        self._call("restart", options)
+        if port is not None or host is not None:
+            for name in _ADDRESS:
+                self.__dict__.pop(name, None)
 
 
 class Cluster(Handle):
@@ -275,9 +308,9 @@ class Cluster(Handle):
         """Blocks the connections that `source` opens to `target`."""
         self._call("cut", source._ref, target._ref)
 
-    def heal(self) -> None:
-        """Removes all partitions and cuts."""
-        self._call("heal")
+    def slow_link(self, first: Server, second: Server, delay: float | timedelta, *, jitter: float | timedelta = 0) -> None:
+        """Delays everything between two nodes by `delay` seconds in each direction."""
+        self._call("slowLink", first._ref, second._ref, _latency(delay, jitter))
 
     def move_slot(self, key: str | bytes, target: Server) -> None:
         """Migrates the key's slot, which causes MOVED redirections."""

@@ -87,3 +87,32 @@ def test_a_managed_service_refuses_and_warns_and_its_cluster_client_trusts_the_c
         assert client.set("a", 1)
         with pytest.raises(redis.ResponseError, match="unknown command 'keys'"):
             client.keys()
+
+
+def test_the_faults_of_the_network_and_a_restart_elsewhere():
+    with sextet.start_cluster(primaries=1, clock="manual") as cluster:
+        primary, replica = cluster.nodes
+        cluster.slow_link(primary, replica, 2, jitter=0.5)
+        primary.command("SET", "key", "value")
+        cluster.advance(1)
+        assert replica.command("DBSIZE") == 0
+        cluster.advance(2)
+        assert replica.command("DBSIZE") == 1
+        cluster.heal()
+
+        primary.disturb("GET", reset=True)
+        with socket.create_connection((primary.host, primary.port)) as raw, pytest.raises(ConnectionResetError):
+            raw.sendall(b"GET key\r\n")
+            raw.recv(1)
+        if sys.platform == "linux":
+            replica.make_unreachable()
+            with pytest.raises(socket.timeout):
+                socket.create_connection((replica.host, replica.port), timeout=0.05)
+            cluster.heal("all")
+
+        home = replica.port
+        with cluster.isolated():
+            replica.restart(port=0, like="redis:8")
+            assert replica.port != home
+            assert replica.client().info("server")["redis_version"].startswith("8.")
+        assert replica.port == home
