@@ -234,8 +234,8 @@ function completed(given: ConnectionSettings, known: ConnectionSettings): Connec
 /** Adds the password and certificates of the data directory or of `sextet exec`, if all addresses are their nodes. */
 export async function withKnownSettings(server: Server, options: ServerOptions): Promise<Server> {
   const { addresses, settings, sentinel } = server;
-  if (!addresses.every(({ host }) => OWN_HOSTS.includes(host))) return server;
-  const known = (await execSettingsOf(addresses)) ?? (await localSettingsOf(addresses, options));
+  const isOnOwnHosts = addresses.every(({ host }) => OWN_HOSTS.includes(host));
+  const known = (isOnOwnHosts ? await execSettingsOf(addresses) : null) ?? (await localSettingsOf(addresses, options));
   if (known === null) return server;
   const { user, password } = completed({ ...settings, ...sentinel?.login }, known);
   return {
@@ -259,7 +259,15 @@ async function execSettingsOf(addresses: readonly Address[]): Promise<Connection
 }
 
 function localSettingsOf(addresses: readonly Address[], options: ServerOptions): Promise<ConnectionSettings | null> {
-  return findOwner(addresses, options).then((owner) => owner && settingsOf(owner), ignoreUnavailable);
+  // Another server may have the port of a moved node on any other host, and must not get the password.
+  const hasAll = ({ description: { members } }: LocalTarget): boolean =>
+    addresses.every(({ host, port }) =>
+      members.some((member) => member.port === port && (member.host ? [member.host] : OWN_HOSTS).includes(host)),
+    );
+  return findOwner(addresses, options).then(
+    (owner) => (owner && hasAll(owner) ? settingsOf(owner) : null),
+    ignoreUnavailable,
+  );
 }
 
 /** A deployment that is down, corrupt or another user's must not block a command that names its own server. */

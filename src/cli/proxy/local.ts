@@ -153,7 +153,7 @@ async function launch(dir: ClusterDirectory, port: number, detach: boolean, root
     HEADER,
     ...description.members
       .filter((member) => !left.includes(member))
-      .map((member) => `entry-point ${LOCALHOST}:${member.port}`),
+      .map((member) => `entry-point ${member.host ?? LOCALHOST}:${member.port}`),
     `logfile ${file('proxy.log')}`,
     `pidfile ${file(PID_FILE)}`,
     'enable-cross-slot yes',
@@ -178,7 +178,7 @@ async function launch(dir: ClusterDirectory, port: number, detach: boolean, root
 
 /** The proxy listens where the nodes do. Its metrics port precedes theirs, because added nodes take the next ones. */
 function exposureLines(dir: ClusterDirectory, { members: [first] }: ClusterDescription): string[] {
-  const config = (first && dir.configOf(first)) ?? '';
+  const config = first ? dir.templateOf(first) : '';
   const [addresses, metricsPort] = [valueIn(config, 'metrics-bind'), Number(valueIn(config, 'metrics-port'))];
   // The proxy has no protected mode, so it must not open a cluster that relies on that.
   const isOpen = valueIn(config, 'protected-mode') === 'no' || passwordIn(config) !== '';
