@@ -121,7 +121,7 @@ class Handle:
         self._call("slowClients", _latency(delay, jitter))
 
     def heal(self, scope: Literal["all"] | None = None) -> None:
-        """Ends partitions, cuts, slow links and unreachable hosts. With "all", also disturbances, outages and pauses."""
+        """Ends the faults of the network. With "all", also disturbances, outages and pauses."""
         self._call("heal", *([] if scope is None else [scope]))
 
     @overload
@@ -237,8 +237,8 @@ class Server(Handle):
 
     def restart(self, *, port: int | None = None, host: str | None = None, like: str | None = None) -> None:
         """Starts the server again, optionally at another address or as another image. A running one keeps its data."""
-        options = {name: value for name, value in {"port": port, "host": host, "like": like}.items() if value is not None}
-        self._call("restart", options)
+        options = {"port": port, "host": host, "like": like}
+        self._call("restart", {name: value for name, value in options.items() if value is not None})
         if port is not None or host is not None:
             for name in _ADDRESS:
                 self.__dict__.pop(name, None)
@@ -308,7 +308,9 @@ class Cluster(Handle):
         """Blocks the connections that `source` opens to `target`."""
         self._call("cut", source._ref, target._ref)
 
-    def slow_link(self, first: Server, second: Server, delay: float | timedelta, *, jitter: float | timedelta = 0) -> None:
+    def slow_link(
+        self, first: Server, second: Server, delay: float | timedelta, *, jitter: float | timedelta = 0
+    ) -> None:
         """Delays everything between two nodes by `delay` seconds in each direction."""
         self._call("slowLink", first._ref, second._ref, _latency(delay, jitter))
 
