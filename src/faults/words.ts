@@ -102,7 +102,7 @@ export const FAULT_WORDS: readonly WordRow<(words: Words) => Fault>[] = [
   ['unreachable', -2, 'node?',      "Makes a node's connections go silent, and new attempts hang.", (w) => ({ kind: 'unreachable', node: w.optionalNode() })],
   ['heal',        -2, 'ALL?',       'Ends the faults of the network. With ALL, also disturbances, outages and pauses.', (w) => ({ kind: 'heal', isAll: w.accepts('ALL') })],
   ['disturb',     -3, 'command NODE=node? ERROR=message? DELAY=milliseconds:integer? TIMES=count:integer? KEY=pattern:pattern? SKIP=calls:integer? DROP=when? RESET? SILENCE?', 'Makes the next calls of a command fail, reply late or lose the connection.', disturb],
-  ['drop',        -2, 'NODE=node?', 'Closes the connections of all other clients.', (w) => onNodes(w, { kind: 'drop' })],
+  ['drop',        -2, 'NODE=node?', 'Closes the connections of applications.', (w) => onNodes(w, { kind: 'drop' })],
   ['startoutage', -2, 'NODE=node?', 'Disconnects clients at every command except SEXTET and the login.', (w) => onNodes(w, { kind: 'outage', isOn: true })],
   ['endoutage',   -2, 'NODE=node?', 'Ends an outage.', (w) => onNodes(w, { kind: 'outage', isOn: false })],
   ['kill',        -2, 'node? FOR=milliseconds:integer?', 'Simulates a crash. With FOR, the server restarts after that real time.', (w) => downtime('kill', w)],
