@@ -5,6 +5,8 @@ import { CALLS, INPUTS } from './calls.mjs';
 
 /** A loop is long enough once Redis needs this much CPU time for it. */
 const LOOP_MS = 20;
+/** Rounds that do not count, because V8 is still compiling. */
+const WARM_UP_ROUNDS = 2;
 
 function scriptOf(body, setup = '') {
   let source = `${setup} local r for i = 1, tonumber(ARGV[1]) do ${body} end`;
@@ -33,13 +35,13 @@ async function countFor(client, script, wantedMs) {
   }
 }
 
-/** Returns each server's nanoseconds per iteration. The first round does not count, because V8 is still compiling. */
+/** Returns each server's nanoseconds per iteration. */
 async function measureCall(clients, script, { rounds, scale }) {
   const count = await countFor(clients.redis, script, LOOP_MS * scale);
   const runs = Object.entries(clients).map(([name, client]) => ({ name, client, times: [] }));
-  for (let round = 0; round <= rounds; round++)
+  for (let round = 0; round < WARM_UP_ROUNDS + rounds; round++)
     for (const { client, times } of runs) times.push(await loopMs(client, script, count));
-  return Object.fromEntries(runs.map(({ name, times }) => [name, (1e6 * median(times.slice(1))) / count]));
+  return Object.fromEntries(runs.map(({ name, times }) => [name, (1e6 * median(times.slice(WARM_UP_ROUNDS))) / count]));
 }
 
 /** `servers` has the functions that start `redis`, `ours` and optionally `baseline`. `only` has parts of row names. */
