@@ -145,7 +145,7 @@ export function parseWeight(u8: Uint8Array, off: number, len: number, syntax: We
  * The fast path for decimal numbers. Returns NaN if the text needs the slow path. Digits that form a safe integer are
  * divided by a power of ten. Both operands are exact doubles, so the quotient is correctly rounded.
  */
-function parseDecimal(u8: Uint8Array, off: number, len: number): number {
+export function parseDecimal(u8: Uint8Array, off: number, len: number): number {
   if (len > SAFE_DIGITS + 2) return parseLongDecimal(u8, off, len);
   let p = off;
   const end = off + len;

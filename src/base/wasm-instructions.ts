@@ -9,8 +9,8 @@
 
 // biome-ignore format: a table
 export const OP = {
-  BLOCK: 0x02, LOOP: 0x03, IF: 0x04, END: 0x0b, CALL: 0x10, DROP: 0x1a, LOCAL: 0x20, LOAD: 0x28, STORE: 0x36,
-  CONST: 0x41, LESS: 0x48, ADD: 0x6a, SUB: 0x6b,
+  BLOCK: 0x02, LOOP: 0x03, IF: 0x04, END: 0x0b, RETURN: 0x0f, CALL: 0x10, CALL_INDIRECT: 0x11, DROP: 0x1a,
+  LOCAL: 0x20, LOAD: 0x28, STORE: 0x36, CONST: 0x41, LESS: 0x48, ADD: 0x6a, SUB: 0x6b,
 } as const;
 
 const HEADER_BYTES = 8;
@@ -130,7 +130,7 @@ function skipInstruction(reader: Reader): void {
 
 /** Returns the number of LEB128 immediates that follow an opcode. */
 function immediateCount(op: number): number {
-  if (op === 0x11 || (op >= OP.LOAD && op <= 0x3e)) return 2;
+  if (op === OP.CALL_INDIRECT || (op >= OP.LOAD && op <= 0x3e)) return 2;
   const controls = (op >= OP.BLOCK && op <= OP.IF) || op === 0x0c || op === 0x0d || op === OP.CALL;
   return controls || (op >= OP.LOCAL && op <= 0x24) || (op >= 0x3f && op <= 0x42) || op === 0xfc ? 1 : 0;
 }

@@ -23,6 +23,7 @@ import { type Lua, type Native, REGISTRY, TYPE } from './lua.js';
 import { LuaValues } from './lua-values.js';
 import { SANDBOX, SANDBOX_NAME } from './sandbox.js';
 import { DEBUG_RECORD, STATE_BASE_CALLS, STATE_OPEN_CALLS } from './wasm/lua-layout.js';
+import { ON_YIELDABLE } from './wasm/lua-api.js';
 
 /** A compiled script or function, as a reference in Lua's registry. */
 export type Chunk = number;
@@ -63,13 +64,11 @@ const SUSPENDED: SliceResult = { kind: 'suspended' };
 const OUT_OF_MEMORY: ScriptError = { text: 'ERR not enough memory', location: '', isCounted: false };
 
 const YIELD = 1;
-/** LUA_MASKRET, LUA_MASKLINE and LUA_MASKCOUNT. The work counter in lua-loops.ts triggers the count hook. */
-const ON_RETURN = 2;
+/** LUA_MASKLINE and LUA_MASKCOUNT. The work counter in lua-loops.ts triggers the count hook. */
 const ON_LINE = 4;
 const ON_COUNT = 8;
-/** LUA_HOOKLINE and LUA_HOOKCOUNT, the event numbers in lua_Debug. */
+/** LUA_HOOKLINE, an event number in lua_Debug. */
 const NEW_LINE = 2;
-const COUNTED = 3;
 const ROUNDS = 100_000;
 /** The time limit for code that the user of the debugger enters. */
 const ASIDE_MS = 1000;
@@ -91,18 +90,17 @@ export class Interpreter {
   private readonly values: LuaValues;
   private readonly hook: number;
   private readonly record: number;
-  private readonly env: number;
+  /** Registry reference to the environment of compiled chunks. */
+  private env: number;
   /** Index of the scripts' globals table on the main thread's stack. */
   private readonly globals: number;
   private readonly hide: number;
   private readonly offer: number;
-  /** Registry references to the sandbox environment's metatable and to the full globals table, its usual `__index`. */
-  private readonly envMetatable: number;
-  private readonly allNames: number;
   /**
-   * Registry reference to the globals that a function library sees while it loads. It is 0 in the interpreter that runs
-   * EVAL scripts.
+   * Registry references to the metatable of the functions' environment, and to the globals that a function library sees
+   * while it loads. They are 0 in the interpreter that runs EVAL scripts.
    */
+  private envMetatable = 0;
   private offered = 0;
   private startedAt = 0;
   /** True between `begin` and the first `resume`. That `resume` reuses `startedAt` instead of reading the clock. */
@@ -142,17 +140,15 @@ export class Interpreter {
     const error = lua.load(lua.precompiled(SANDBOX_NAME) ?? Buffer.from(SANDBOX, 'latin1'), SANDBOX_NAME);
     if (error !== null) throw new Error(error);
     pushLibraries(state);
-    for (const native of this.natives()) lua.pushNative(state, native);
+    const natives = this.natives();
+    for (const native of natives) lua.pushNative(state, native);
     api.lua_pushboolean(state, hasDeprecatedApi ? 1 : 0);
-    if (api.lua_pcall(state, 2 + this.natives().length, 5, 0) !== 0) throw new Error(lua.text(state, -1));
-    this.envMetatable = api.luaL_ref(state, REGISTRY);
+    if (api.lua_pcall(state, 2 + natives.length, 3, 0) !== 0) throw new Error(lua.text(state, -1));
     this.offer = api.luaL_ref(state, REGISTRY);
     this.hide = api.luaL_ref(state, REGISTRY);
-    api.lua_insert(state, -2);
-    this.env = api.luaL_ref(state, REGISTRY);
     this.globals = api.lua_gettop(state);
     api.lua_pushvalue(state, this.globals);
-    this.allNames = api.luaL_ref(state, REGISTRY);
+    this.env = api.luaL_ref(state, REGISTRY);
   }
 
   /** Returns the native functions in the order in which the sandbox expects them. */
@@ -167,6 +163,15 @@ export class Interpreter {
         return 1;
       },
       new Guards(lua).make,
+      (thread) => {
+        lua.setReadOnly(api.lua_topointer(thread, 1), true);
+        return 1;
+      },
+      (thread) => {
+        api.lua_pushnil(thread); // the upvalues are the two arguments and a place for a thread (wasm/lua-protect.ts)
+        lua.pushExported(thread, 'protected_call', 3);
+        return 1;
+      },
       (thread) => random(lua, thread, rng),
       (thread) => {
         rng.seed(asInt(api.luaL_checknumber(thread, 1)));
@@ -205,8 +210,10 @@ export class Interpreter {
     const { api, state } = this.lua;
     api.lua_rawgeti(state, REGISTRY, this.offer);
     push(state);
-    api.lua_call(state, 1, 1);
+    api.lua_call(state, 1, 3);
     this.offered = api.luaL_ref(state, REGISTRY);
+    this.envMetatable = api.luaL_ref(state, REGISTRY);
+    this.env = api.luaL_ref(state, REGISTRY);
   }
 
   /**
@@ -216,17 +223,29 @@ export class Interpreter {
   limitNames(isLoading: boolean): void {
     const { api, state } = this.lua;
     api.lua_rawgeti(state, REGISTRY, this.envMetatable);
-    api.lua_rawgeti(state, REGISTRY, isLoading ? this.offered : this.allNames);
-    api.lua_setfield(state, -2, this.lua.name('__index'));
+    if (isLoading) api.lua_rawgeti(state, REGISTRY, this.offered);
+    else api.lua_pushvalue(state, this.globals);
+    this.setReadOnlyField(api.lua_gettop(state) - 1, '__index');
     api.lua_settop(state, -2);
+  }
+
+  /** Pops a value from the main thread's stack into a field of the read-only table at the positive index `i`. */
+  private setReadOnlyField(i: number, name: string): void {
+    const { lua } = this;
+    const table = lua.api.lua_topointer(lua.state, i);
+    lua.setReadOnly(table, false);
+    try {
+      lua.api.lua_setfield(lua.state, i, lua.name(name));
+    } finally {
+      lua.setReadOnly(table, true); // also if Lua runs out of memory, which empties the stack
+    }
   }
 
   // ── execution ─────────────────────────────────────────────────────────────
 
   /** Pops a value from the main thread's stack and assigns it to the global `name` (KEYS or ARGV). */
   setGlobal(name: string): void {
-    const { api, state } = this.lua;
-    api.lua_setfield(state, this.globals, this.lua.name(name));
+    this.setReadOnlyField(this.globals, name);
   }
 
   /**
@@ -385,8 +404,6 @@ export class Interpreter {
   private onHook(thread: number, record: number): void {
     const { api, view } = this.lua;
     if (view.getUint32(record, true) === NEW_LINE) return this.onLine(thread, record);
-    // On a return event, the script may just have left a C function, so try to suspend it at the next instruction.
-    if (view.getUint32(record, true) !== COUNTED) return this.hookAt(thread, ON_COUNT, 0);
     const now = this.now();
     // After a stop, the outer threads must reach the sandbox's own yield, where the debugger expects them.
     if (now < this.deadline || this.tracer?.isStopping) return this.lua.hookAfter(ROUNDS);
@@ -415,7 +432,7 @@ export class Interpreter {
 
   private awaitReturn(thread: number, now: number): void {
     const { api } = this.lua;
-    if (!this.isStuck(now)) return this.hookAt(thread, ON_COUNT | ON_RETURN, ROUNDS);
+    if (!this.isStuck(now)) return this.hookAt(thread, ON_COUNT | ON_YIELDABLE, ROUNDS);
     this.wasStuck = true;
     this.hookAt(thread, ON_COUNT, 0);
     this.lua.pushText(thread, this.isAside ? ASIDE_TOO_LONG : TOO_LONG);

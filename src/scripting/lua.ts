@@ -19,12 +19,33 @@
  * Lua has no error handler while no script is running. At those times, every API call that may allocate must run inside
  * `protect`.
  */
-import { copyBytes, viewOf } from '../base/bytes.js';
+import { copyBytes, viewOf, writeLatin1 } from '../base/bytes.js';
 import type { WasmModule } from '../base/host.js';
+import { parseDecimal } from '../base/numbers.js';
 import { FreeMemory } from './free-memory.js';
-import { type Address, type Emscripten, JSON_SCALAR_IMPORT, type LuaApi } from './wasm/lua-api.js';
-import { CALL_FUNCTION, CLOSURE_UPVALUES, STATE_CALL } from './wasm/lua-layout.js';
-import { COUNTER, TIMEOUT_IMPORT, WORK } from './wasm/lua-loops.js';
+import {
+  type Address,
+  COUNTER,
+  DECIMAL_IMPORT,
+  type Emscripten,
+  JSON_SCALAR_IMPORT,
+  type LuaApi,
+  TIMEOUT_IMPORT,
+  WORK,
+} from './wasm/lua-api.js';
+import {
+  CALL_FUNCTION,
+  CLOSURE_UPVALUES,
+  READ_ONLY,
+  STATE_BASE,
+  STATE_CALL,
+  STATE_TOP,
+  STRING_DATA,
+  STRING_LENGTH,
+  TABLE_COLOR,
+  VALUE_BYTES,
+  VALUE_TYPE,
+} from './wasm/lua-layout.js';
 import { wasmFunction } from './wasm/wasm-function.js';
 
 /** A JavaScript function that Lua can call. It returns the number of results that it pushed. */
@@ -79,6 +100,8 @@ const TAKES_STATE_AND_RECORD = [2, 127, 127, 0];
  */
 export class LuaPanic extends Error {}
 
+const resolve = (fn: unknown, exports: object): unknown => (typeof fn === 'string' ? Reflect.get(exports, fn) : fn);
+
 export class Lua {
   readonly api: LuaApi;
   readonly state: Address;
@@ -94,7 +117,10 @@ export class Lua {
   /** Called by json_decode. Pushes the JSON scalar at `at` and returns its end, or returns 0 if there is none. */
   pushJsonScalar: (state: Address, at: Address) => Address = () => 0;
   private readonly emscripten: Emscripten;
-  /** The functions that were added to the table, in order. Null stands for one that is no longer needed. */
+  /**
+   * The functions that were added to the table, in order. One of the binary's own is listed by its export name, because
+   * it belongs to one instance, and would keep that instance alive.
+   */
   private readonly added: unknown[] = [];
   private freeMemory: FreeMemory | null = null;
   /** The most bytes in use at a full collection since memory was last released. */
@@ -141,9 +167,8 @@ export class Lua {
     this.api.lua_pushnumber(this.state, 0);
     this.api.lua_rawseti(this.state, REGISTRY, FREE_LIST);
     for (const library of ['base', 'table', 'string', 'math']) {
-      this.api.lua_pushcclosure(this.state, this.put(exports[`luaopen_${library}`]), 0);
+      this.pushExported(this.state, `luaopen_${library}`);
       this.api.lua_call(this.state, 0, 0);
-      this.added[this.added.length - 1] = null; // it would keep this instance alive
     }
   }
 
@@ -158,7 +183,6 @@ export class Lua {
         _emscripten_throw_longjmp: () => {
           throw Number.POSITIVE_INFINITY;
         },
-        emscripten_memcpy_js: (to: number, from: number, n: number) => this.u8.copyWithin(to, from, from + n),
         emscripten_resize_heap: (wanted: number) => {
           if (!this.mayGrow) return 0;
           const hasGrown = this.grow(wanted >>> 0);
@@ -166,27 +190,31 @@ export class Lua {
           return hasGrown;
         },
         [TIMEOUT_IMPORT]: () => this.onLoopCheck(),
+        [DECIMAL_IMPORT]: (at: Address, length: number, result: Address) => this.readDecimal(at, length, result),
         [JSON_SCALAR_IMPORT]: (state: Address, at: Address, _unused: number) => this.pushJsonScalar(state, at),
       },
     });
+  }
+
+  /** Stores a decimal number at `result` and returns 1, or returns 0 if strtod must decide. */
+  private readDecimal(at: Address, length: number, result: Address): number {
+    const x = parseDecimal(this.u8, at, length);
+    this.view.setFloat64(result, x, true);
+    return Number.isNaN(x) ? 0 : 1;
   }
 
   private functionAt(fn: number): TableFunction {
     return (this.called[fn] ??= this.emscripten.__indirect_function_table.get(fn) as TableFunction);
   }
 
-  /** Calls a function that may longjmp, following Emscripten's setjmp protocol. */
+  /** Calls a function that may longjmp. The caller finds out whether it did (wasm/lua-protect.ts). */
   private invoke(fn: number, a: number, b: number): void {
-    const stack = this.emscripten.stackSave();
     try {
       this.functionAt(fn)(a, b);
     } catch (thrown) {
-      if (typeof thrown !== 'number') {
-        this.isBroken = true;
-        throw thrown;
-      }
-      this.emscripten.stackRestore(stack);
-      this.emscripten.setThrew(1, 0);
+      if (typeof thrown === 'number') return;
+      this.isBroken = true;
+      throw thrown;
     }
   }
 
@@ -258,7 +286,7 @@ export class Lua {
   private put(fn: unknown): number {
     const table = this.emscripten.__indirect_function_table;
     const place = table.grow(1);
-    table.set(place, fn);
+    table.set(place, resolve(fn, this.emscripten));
     this.added.push(fn);
     return place;
   }
@@ -292,6 +320,11 @@ export class Lua {
     this.api.lua_pushcclosure(state, this.enter, 1);
   }
 
+  /** Pops `upvalues` values and pushes a closure of a C function that the binary exports. */
+  pushExported(state: Address, name: string, upvalues = 0): void {
+    this.api.lua_pushcclosure(state, this.put(name), upvalues);
+  }
+
   /** Pushes a closure for a registered function, with the value at index `i` as its `SHARED` upvalue. */
   pushSharing(state: Address, registered: number, i: number): void {
     this.api.lua_pushvalue(state, i);
@@ -312,6 +345,12 @@ export class Lua {
   /** Registers a debug hook and returns its function pointer. The hook receives a lua_State and a lua_Debug. */
   hookOf(hook: (state: Address, record: Address) => void): number {
     return this.put(wasmFunction(hook, TAKES_STATE_AND_RECORD));
+  }
+
+  /** Sets whether a table refuses all changes, like Redis' `lua_enablereadonlytable`. */
+  setReadOnly(table: Address, isReadOnly: boolean): void {
+    const at = table + TABLE_COLOR;
+    this.u8[at] = isReadOnly ? this.u8[at]! | READ_ONLY : this.u8[at]! & ~READ_ONLY;
   }
 
   /** Raises a Lua error prefixed with the caller's source location, like `luaL_error`. */
@@ -366,7 +405,14 @@ export class Lua {
 
   /** Returns the address of a string argument, or raises a script error if the argument has another type. */
   stringArgument(state: Address, i: number): Address {
-    return this.api.luaL_checklstring(state, i, this.lengthAt);
+    const { view } = this;
+    const value = view.getUint32(state + STATE_BASE, true) + (i - 1) * VALUE_BYTES;
+    const isPresent = i > 0 && value < view.getUint32(state + STATE_TOP, true);
+    if (!isPresent || view.getInt32(value + VALUE_TYPE, true) !== TYPE.STRING)
+      return this.api.luaL_checklstring(state, i, this.lengthAt);
+    const string = view.getUint32(value, true);
+    view.setUint32(this.lengthAt, view.getUint32(string + STRING_LENGTH, true), true);
+    return string + STRING_DATA;
   }
 
   /**
@@ -391,7 +437,9 @@ export class Lua {
   }
 
   pushText(state: Address, text: string): void {
-    this.pushBytes(state, Buffer.from(text, 'latin1'), 0, text.length);
+    if (text.length > SCRATCH_BYTES) return this.pushLong(state, Buffer.from(text, 'latin1'), 0, text.length);
+    writeLatin1(this.u8, this.scratch, text);
+    this.api.lua_pushlstring(state, this.scratch, text.length);
   }
 
   /** Pushes a string of `length` bytes. Raises a script error if memory runs out. */
@@ -501,7 +549,7 @@ export class Lua {
     next.emscripten_stack_init();
     next.stackRestore(this.stackBase);
     const table = next.__indirect_function_table;
-    for (const fn of this.added) table.set(table.grow(1), fn);
+    for (const fn of this.added) table.set(table.grow(1), resolve(fn, next));
     this.mayGrow = false;
     this.freeMemory = new FreeMemory(api, u8.length);
     this.mayGrow = true;

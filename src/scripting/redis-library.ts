@@ -8,16 +8,16 @@
  *
  * `redis.call` raises an error reply as a Lua error, while `redis.pcall` returns it as a table.
  */
-import { copyBytes, viewOf, writeDigits } from '../base/bytes.js';
+import { copyBytes, viewOf } from '../base/bytes.js';
 import { ERRORS } from '../base/errors.js';
 import type { Profile } from '../base/profiles.js';
-import { sha1 } from '../base/sha1.js';
-import { formatDouble } from '../base/double-text.js';
+import { doubleFormatOf, MAX_DOUBLE_BYTES } from '../base/double-text.js';
 import { Request } from '../resp/request.js';
 import { FromReply } from './from-reply.js';
 import { type Lua, type Native, TYPE } from './lua.js';
 import { LuaValues, NOTHING } from './lua-values.js';
 import { cString } from './to-reply.js';
+import { VALUE_BYTES } from './wasm/lua-layout.js';
 
 /** The location of a command's RESP reply. */
 export interface CommandReply {
@@ -37,6 +37,8 @@ export interface ScriptApi {
    */
   run(request: Request): CommandReply | string;
   done(): void;
+  /** Whether a message of this level would reach the log. */
+  isLogged(level: number): boolean;
   /** Implements redis.log. `level` is one of the redis.LOG_* constants, and `text` is a latin1 string. */
   log(level: number, text: string): void;
   /** Implements redis.setresp: selects the protocol version of command replies. */
@@ -62,15 +64,6 @@ export interface ScriptObserver {
 export const LOG_LEVEL = { LOG_DEBUG: 0, LOG_VERBOSE: 1, LOG_NOTICE: 2, LOG_WARNING: 3 } as const;
 export const REPL_FLAGS = { REPL_NONE: 0, REPL_AOF: 1, REPL_SLAVE: 2, REPL_REPLICA: 2, REPL_ALL: 3 } as const;
 
-/**
- * Lua and Redis format integers below this limit identically. For larger ones, Lua prints 14 significant digits and
- * Redis prints 17.
- */
-const SHORT = 1e14;
-/** The longest safe integer, with its sign. */
-const INTEGER_CHARS = 17;
-/** The space for the digits of a command's integer arguments. Integers that do not fit become Lua strings. */
-const DIGITS_BYTES = 1024;
 /** Longer arguments get a buffer of their own. */
 const BUFFER_BYTES = 64 * 1024;
 /** As in a client's request, which ends with CRLF, the last argument is not at the very end of the buffer. */
@@ -84,7 +77,6 @@ export class RedisLibrary {
   private readonly fromReply: FromReply;
   private readonly values: LuaValues;
   private readonly err: number;
-  private readonly digits: number;
 
   constructor(
     private readonly lua: Lua,
@@ -95,7 +87,6 @@ export class RedisLibrary {
     this.request = new Request(this.buffer, this.bufferView);
     this.values = new LuaValues(lua);
     this.err = this.values.name('err');
-    this.digits = lua.allocateStatic(DIGITS_BYTES);
     this.fromReply = new FromReply(lua, this.values);
   }
 
@@ -196,44 +187,33 @@ export class RedisLibrary {
 
   /** Builds the request from the arguments on the stack. Returns null, or an error for invalid arguments. */
   private read(state: number): string | null {
-    const { lua, request, values } = this;
+    const { request, values } = this;
     const count = values.count(state);
     request.restart();
     if (count === 0) return ERRORS.SCRIPT_NO_ARGUMENT;
+    const first = values.argument(state, 1);
+    const end = first + count * VALUE_BYTES;
     let bytes = 0;
-    let digits = this.digits;
-    for (let i = 1; i <= count; i++) {
-      let value = values.argument(state, i);
+    for (let value = first; value < end; value += VALUE_BYTES) {
       const type = values.type(value);
-      if (type === TYPE.NUMBER) {
-        const n = values.number(value);
-        if (Number.isSafeInteger(n) && !Object.is(n, -0) && digits + INTEGER_CHARS <= this.digits + DIGITS_BYTES) {
-          const length = writeDigits(lua.u8, digits, n) - digits;
-          request.push(digits, length);
-          digits += length;
-          bytes += length;
-          continue;
-        }
-        this.writeOut(state, i, n);
-        value = values.argument(state, i); // the collector may have moved the stack
-      } else if (type !== TYPE.STRING) return ERRORS.SCRIPT_ARGUMENT;
-      const length = values.length(value);
-      request.push(values.bytes(value), length);
-      bytes += length;
+      if (type === TYPE.STRING) bytes += values.length(value);
+      else if (type === TYPE.NUMBER) bytes += MAX_DOUBLE_BYTES;
+      else return ERRORS.SCRIPT_ARGUMENT;
     }
-    this.copyArguments(state, bytes);
+    this.copyArguments(first, end, bytes <= BUFFER_BYTES ? this.buffer : this.allocate(state, bytes));
     return null;
   }
 
-  /** Replaces the request's addresses in Lua's memory with offsets in a buffer. */
-  private copyArguments(state: number, bytes: number): void {
-    const { lua, request } = this;
-    const { off, len, argc } = request;
-    const buf = bytes <= BUFFER_BYTES ? this.buffer : this.allocate(state, bytes);
+  /** Writes the strings and numbers between two addresses of the stack to `buf`, and adds them to the request. */
+  private copyArguments(first: number, end: number, buf: Buffer): void {
+    const { lua, request, values } = this;
     const view = buf === this.buffer ? this.bufferView : viewOf(buf);
-    for (let i = 0, at = 0; i < argc; at += len[i++]!) {
-      copyBytes(buf, view, at, lua.u8, lua.view, off[i]!, len[i]!);
-      off[i] = at;
+    for (let value = first, at = 0; value < end; value += VALUE_BYTES) {
+      const isString = values.type(value) === TYPE.STRING;
+      const length = isString ? values.length(value) : this.writeNumber(buf, at, values.number(value)) - at;
+      if (isString) copyBytes(buf, view, at, lua.u8, lua.view, values.bytes(value), length);
+      request.push(at, length);
+      at += length;
     }
     request.start = 0;
     request.buf = buf;
@@ -250,16 +230,11 @@ export class RedisLibrary {
     return this.lua.raise(state, 'not enough memory');
   }
 
-  /** Converts a number argument to a string with full precision. */
-  private writeOut(state: number, i: number, n: number): void {
-    if (isShortInteger(n) && n !== 0) {
-      this.lua.stringAt(state, i);
-      return;
-    }
+  /** Writes a number argument with full precision, and returns its end. */
+  private writeNumber(buf: Buffer, at: number, n: number): number {
     const { profile } = this.node;
     // The newer servers first convert a whole number to an integer, so -0 loses its sign.
-    this.lua.pushText(state, n === 0 && profile.shortestDoubles ? '0' : formatDouble(n, profile));
-    this.lua.api.lua_replace(state, i);
+    return doubleFormatOf(profile)(buf, at, n === 0 && profile.shortestDoubles ? 0 : n);
   }
 
   /** Pushes the error for a rejected command, flagged as already counted in the error statistics. */
@@ -292,8 +267,14 @@ export class RedisLibrary {
       this.pushField(state, 'err', 'ERR wrong number or type of arguments');
       return 1;
     }
-    const text = lua.text(state, 1);
-    this.pushField(state, name, name === 'err' ? withCode(cString(text.startsWith('-') ? text.slice(1) : text)) : text);
+    if (name === 'ok') {
+      lua.api.lua_createtable(state, 0, 1);
+      this.values.push(state, this.values.argument(state, 1));
+      lua.api.lua_setfield(state, -2, lua.name(name));
+    } else {
+      const text = lua.text(state, 1);
+      this.pushField(state, name, withCode(cString(text.startsWith('-') ? text.slice(1) : text)));
+    }
     return 1;
   }
 
@@ -301,8 +282,7 @@ export class RedisLibrary {
     const { lua } = this;
     if (lua.api.lua_gettop(state) !== 1) return this.fail(state, 'wrong number of arguments');
     const at = lua.stringAt(state, 1);
-    lua.pushText(state, sha1(lua.u8.subarray(at, at + (at === 0 ? 0 : lua.lastLength))).toString('hex'));
-    return 1;
+    return lua.api.push_sha1(state, at, at === 0 ? 0 : lua.lastLength);
   }
 
   private log(state: number): number {
@@ -313,6 +293,7 @@ export class RedisLibrary {
     const level = Math.trunc(lua.api.lua_tonumber(state, 1));
     if (!(level >= LOG_LEVEL.LOG_DEBUG && level <= LOG_LEVEL.LOG_WARNING))
       return this.failAs(state, ERRORS.SCRIPT_LOG_LEVEL);
+    if (!node.isLogged(level)) return 0;
     const words: string[] = [];
     for (let i = 2; i <= count; i++) words.push(lua.text(state, i));
     node.log(level, words.join(' '));
@@ -362,10 +343,6 @@ export class RedisLibrary {
     this.pushField(state, 'err', this.node.reword(text));
     return this.lua.api.lua_error(state);
   }
-}
-
-function isShortInteger(n: number): boolean {
-  return Number.isInteger(n) && Math.abs(n) < SHORT;
 }
 
 /** Trims line breaks around an error message. A single-word message has no error code, so it gets the prefix `ERR`. */

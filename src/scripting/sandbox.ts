@@ -1,8 +1,8 @@
 /**
  * The script sandbox, written in Lua. It defines the available globals and makes them read-only.
  *
- *   script ─▶ env ─▶ globals ─▶ string, table, math, coroutine, redis, cjson, cmsgpack, struct, bit
- *             │       each library is an empty proxy table that reads from the real one and rejects writes
+ *   script ─▶ globals ─▶ string, table, math, coroutine, redis, cjson, cmsgpack, struct, bit
+ *             │          every table that scripts share is read-only (wasm/lua-read-only.ts)
  *             └ reading an undefined global is an error, as in Redis
  *
  * A hook suspends a long-running script by yielding its coroutine. Lua 5.1 cannot yield across pcall, and a yield
@@ -17,9 +17,8 @@
 export const SANDBOX_NAME = '=sandbox';
 
 export const SANDBOX = `
-local libraries, can_yield, is_lua, guard, random, seed, has_old_names = ...
-local pcall, next, rawset, rawget, setmetatable, getmetatable = pcall, next, rawset, rawget, setmetatable, getmetatable
-local type, error, select, tostring = type, error, select, tostring
+local libraries, can_yield, is_lua, guard, freeze, protector, random, seed, has_old_names = ...
+local next, setmetatable, type, error, select, tostring = next, setmetatable, type, error, select, tostring
 local create, resume, yield, status, running =
   coroutine.create, coroutine.resume, coroutine.yield, coroutine.status, coroutine.running
 
@@ -27,7 +26,8 @@ local create, resume, yield, status, running =
 
 local MARK, REFUSED = {}, {}
 -- Threads hidden from the script: those of pcall (mapped to their caller), and the script's own (mapped to false).
-local hidden = setmetatable({}, { __mode = 'k' })
+-- The values are weak too, because pcall keeps a thread, which must not keep its last caller alive.
+local hidden = setmetatable({}, { __mode = 'kv' })
 
 -- Coroutines that a hook has suspended. To the script they are running, so the debugger's eval must not resume them.
 local interrupted = setmetatable({}, { __mode = 'k' })
@@ -51,12 +51,7 @@ local function protect_on(thread, ok, ...)
   return protect_on(thread, resume(thread))
 end
 
-local function protect(f, ...)
-  if not is_lua(f) then return pcall(f, ...) end -- C code cannot be suspended anyway
-  local thread = create(f)
-  hidden[thread] = running()
-  return protect_on(thread, resume(thread, ...))
-end
+local protect = protector(protect_on, hidden)
 
 -- If the err field is not a string, it is returned after the table, because Redis leaves it on the stack.
 local function unwrap(ok, ...)
@@ -91,7 +86,7 @@ end
 
 -- Functions that are C functions in Redis. Each maps to a C function, so coroutine.create rejects it.
 local in_c = {}
-local threads = { create = guard(create, in_c, 'read'), status = status }
+local threads = { create = guard(create, in_c, 'create'), status = status }
 function threads.yield(...) return resumed(yield(MARK, ...)) end
 function threads.resume(thread, ...)
   if interrupted[thread] then return false, 'cannot resume normal coroutine' end
@@ -108,48 +103,25 @@ function threads.running()
   if thread and hidden[thread] == nil then return thread end
 end
 
--- ── read-only tables ──
-
-local real = setmetatable({}, { __mode = 'k' })
-local function refuse() error('Attempt to modify a readonly table', 2) end
-local function freeze(t, proxy)
-  local shown = setmetatable(proxy or {}, { __index = t, __newindex = refuse, __metatable = false })
-  real[shown] = t
-  return shown
-end
+-- ── globals ──
 
 local globals = {}
-for _, name in ipairs { 'assert', 'collectgarbage', 'error', 'gcinfo', 'ipairs', 'rawequal', 'select', 'tonumber',
-  'tostring', 'type', '_VERSION' } do globals[name] = _G[name] end
-
-for name, how in next, { unpack = 'unpack', next = 'read', rawget = 'read', rawset = 'change',
-  setmetatable = 'change', getmetatable = 'metatable' } do globals[name] = guard(_G[name], real, how) end
-function globals.pcall(...)
-  if (...) == nil and select('#', ...) == 0 then return pcall(true) end -- Redis ends up calling its own status value
-  return unwrap(protect(...))
+for _, name in ipairs { 'assert', 'collectgarbage', 'error', 'gcinfo', 'getmetatable', 'ipairs', 'next', 'pairs',
+  'rawequal', 'rawget', 'rawset', 'select', 'setmetatable', 'tonumber', 'tostring', 'type', 'unpack', '_VERSION' } do
+  globals[name] = _G[name]
 end
+
+globals.pcall = protector(function(...) return unwrap(protect_on(...)) end, hidden)
 function globals.xpcall(...)
   local f, handler = ...
   if select('#', ...) < 2 then error("bad argument #2 to 'xpcall' (value expected)", 2) end
   return handle(handler, protect(f))
 end
-function globals.pairs(...)
-  local t = ...
-  if not real[t] then
-    if type(t) ~= 'table' then error("bad argument #1 to 'pairs' (table expected, got " ..
-      (select('#', ...) == 0 and 'no value' or type(t)) .. ')', 2) end
-    return next, t, nil
-  end
-  local copy = {}
-  for key, value in next, real[t] do copy[key] = value end
-  return next, copy, nil
-end
 
-for _, name in ipairs { 'pcall', 'xpcall', 'pairs' } do in_c[globals[name]] = type end
+in_c[globals.xpcall] = type
 for _, name in ipairs { 'yield', 'resume', 'wrap', 'running' } do in_c[threads[name]] = type end
 
-local env = {}
-globals.loadstring = guard(loadstring, env, 'load')
+globals.loadstring = guard(loadstring, globals, 'load')
 function globals.load(read, name)
   local parts = {}
   while true do
@@ -163,19 +135,16 @@ end
 
 -- lua-enable-deprecated-api
 if has_old_names then
-  globals.newproxy = newproxy
-  globals.getfenv, globals.setfenv = guard(getfenv, env, 'getfenv'), guard(setfenv, env, 'setfenv')
+  globals.newproxy, globals.getmetatable = newproxy, guard(getmetatable, nil, 'metatable')
+  globals.getfenv, globals.setfenv = guard(getfenv, globals, 'getfenv'), guard(setfenv, nil, 'setfenv')
 end
 
 math.random, math.randomseed = random, seed
 
--- These C functions write to tables directly, bypassing __newindex.
-for _, name in ipairs { 'insert', 'remove', 'sort', 'setn' } do table[name] = guard(table[name], real, 'change') end
-
 globals.string, globals.table, globals.math = freeze(string), freeze(table), freeze(math)
-getmetatable('').__metatable = freeze { __index = globals.string }
+freeze(getmetatable(''))
 globals.coroutine = freeze(threads)
-if libraries.array_metatable then freeze({ __is_cjson_array = true }, libraries.array_metatable) end
+if libraries.array_metatable then freeze(rawset(libraries.array_metatable, '__is_cjson_array', true)) end
 libraries.array_metatable = nil
 for name, library in next, libraries do globals[name] = freeze(library) end
 function globals.__redis__err__handler(e) return e end
@@ -185,18 +154,17 @@ if is_valkey then globals.server, globals.__server__err__handler = globals.redis
 local function miss(_, name)
   error("Script attempted to access nonexistent global variable '" .. tostring(name) .. "'", 2)
 end
-local sealed = setmetatable({}, { __newindex = refuse, __metatable = false })
-local look = { __index = setmetatable(globals, { __index = miss }), __newindex = refuse, __metatable = sealed }
-setmetatable(env, look)
-real[env], real[sealed] = globals, {}
-globals._G = env
+local strict = freeze { __index = miss }
+local function seal(t) return freeze(setmetatable(t, strict)) end
+globals._G = globals
+seal(globals)
 
--- While a function library loads, this redis table is its only global.
+-- While a function library loads, this redis table is its only global. Functions therefore get an empty environment,
+-- whose metatable switches between the two sets of globals.
 local function offer(redis)
-  setmetatable(redis, { __index = miss })
-  local shown = setmetatable({}, { __index = redis, __newindex = refuse, __metatable = false })
-  return setmetatable({ redis = shown, server = is_valkey and shown or nil }, { __index = miss })
+  local switch = freeze { __index = globals }
+  return freeze(setmetatable({}, switch)), switch, seal { redis = seal(redis), server = is_valkey and redis or nil }
 end
 
-return env, globals, function(thread) hidden[thread] = false end, offer, look
+return globals, function(thread) hidden[thread] = false end, offer
 `;

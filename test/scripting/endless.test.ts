@@ -30,6 +30,13 @@ const STOPPED: [string, string][] = [
   ['a loop of gsub callbacks',       "while true do ('abc'):gsub('.', function() for i = 1, 9999 do end end) end"],
   ['a loop of sorts',                'while true do table.sort({3, 1, 2}, function(a, b) for i = 1, 9999 do end return a < b end) end'],
   ['a loop of metamethods',          'local t = setmetatable({}, {__index = function() for i = 1, 9999 do end end}) while true do local x = t.x end'],
+  ['a loop of C metamethods',        "local t = setmetatable({}, {__index = table.foreach}) t[1] = 1 local function f() for i = 1, 99999 do end end while true do local x = t[f] end"],
+  ['a loop of iterators',            'for _ in function() for i = 1, 99999 do end return 1 end do end'],
+  ['a loop of long sorts',           'local t = {} for i = 1, 999 do t[i] = i end while true do table.sort(t, function(a, b) return math.abs(a) > b end) end'],
+  ['a loop of short pcalls',         'local function f() end while true do pcall(f) end'],
+  ['a loop of failing pcalls',       'while true do pcall(error) pcall(function() error() end) end'],
+  ['a loop under nested pcalls',     'local function f(n) if n > 0 then return pcall(f, n - 1) end while true do end end pcall(f, 9)'],
+  ['a loop of library calls',        "while true do bit.tohex(bit.bor(tonumber('1.5'), tonumber('f', 16), ('%.3f'):format(0.1))) end"],
   ['a loop of commands',             "while true do redis.call('get', 'x') end"],
 ];
 
@@ -70,6 +77,9 @@ const HEAVY: [string, string][] = [
   ['string.rep',              "local r = ('x'):rep(2e5)"],
   ['string comparison',       'local r = s < s'],
   ['tonumber',                'tonumber(s)'],
+  ['tonumber with a base',    'tonumber(s, 16)'],
+  ['a plain search',          "for k = 1, 8 do s:find('x', 1, true) end"],
+  ['cmsgpack.pack',           'cmsgpack.pack(t)'],
   ['loadstring',              'loadstring(s)'],
   ['table.remove',            'table.remove(t, 1)'],
   ['collectgarbage',          'collectgarbage()'],
@@ -90,6 +100,21 @@ test.each(HEAVY)('a script with few but expensive instructions is suspended: %s'
   const firstRound = logged.mock.invocationCallOrder[logged.mock.calls.findIndex(([, text]) => text === 'round')]!;
   expect(stopped.mock.invocationCallOrder.filter((at) => at > firstRound).length).toBeGreaterThanOrEqual(6);
   expect(other.run('GET', 'k')).toBe('$1\r\nv\r\n');
+});
+
+test('a sort that outlasts its time slice reads the clock rarely, and is suspended when it returns', () => {
+  const { server, client } = started(60_000);
+  const clock = vi.spyOn(server.host, 'workMs');
+  const logged = vi.spyOn(server.node, 'log');
+  const script = `local t, n = {}, 0 for i = 1, 3000 do t[i] = i * 7919 % 3001 end redis.call('set', 'k', 'v')
+    table.sort(t, function(a, b) n = n + 1 if n == 1 then redis.log(3, 'sorting') end return a < b end)
+    redis.log(3, 'sorted') return n`;
+  const messages = (): string[] => logged.mock.calls.map(([, text]) => text).filter((text) => text.startsWith('sort'));
+  client.run('EVAL', script, '0');
+  while (messages().length === 0) server.advance(1);
+  expect(messages()).toEqual(['sorting']);
+  const comparisons = Number(nextReply(server, client).slice(1));
+  expect(clock.mock.calls.length).toBeLessThan(comparisons / 50);
 });
 
 const LETTERS = "local s = ('a'):rep(200000) ";

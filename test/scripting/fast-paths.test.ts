@@ -106,3 +106,8 @@ test('blocks keep their content while they are resized and reused', () => {
     return 'intact'`;
   expect(run(source)).toBe('intact');
 });
+
+test("the binary's own functions work on the new memory after the old one is released", () => {
+  lua.releaseFreeMemory();
+  expect(run('return libraries.bit.tohex(libraries.bit.bor(0xf0, ...))', '15')).toBe('000000ff');
+});

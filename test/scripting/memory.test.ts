@@ -259,3 +259,13 @@ describe('when the Lua interpreter cannot be created', () => {
     expect(client.cmd('FCALL count 0')).toBe(':1\r\n');
   });
 });
+
+test('pcall keeps nothing alive of a script that has failed', () => {
+  const client = new TestNode().connect();
+  const hold = "local big = ('x'):rep(4e6)";
+  for (const script of [`${hold} pcall(function() end) error()`, `pcall(function() ${hold} error() end)`]) {
+    client.run('EVAL', script, '0');
+    const kilobytes = client.run('EVAL', "collectgarbage() collectgarbage() return collectgarbage('count')", '0');
+    expect(Number(kilobytes.slice(1))).toBeLessThan(1000);
+  }
+});

@@ -178,16 +178,17 @@ describe('differences from Redis', () => {
     expect(ask('EVAL', 'return tostring(cjson.null)', '0')).toBe('$11\r\nuserdata: 0\r\n');
   });
 
-  test('a parsed or returned NaN has no sign', () => {
-    const script = "return {tostring(tonumber('-nan')), {double = 0/0}}";
-    expect(ask('EVAL', script, '0')).toBe('*2\r\n$3\r\nnan\r\n$3\r\nnan\r\n');
+  test('a decoded or returned NaN has no sign', () => {
+    expect(ask('EVAL', 'return {double = 0/0}', '0')).toBe('$3\r\nnan\r\n');
     expect(ask('EVAL', "return tostring(cjson.decode('-nan'))", '0')).toBe('$3\r\nnan\r\n');
   });
 
-  test('tonumber("0x") and math.fmod() give the results of the WebAssembly build of Lua', () => {
-    expect(ask('EVAL', "return tonumber('0x')", '0')).toBe(':0\r\n');
-    for (const name of ['fmod', 'pow', 'atan2', 'ldexp'])
-      expect(ask('EVAL', `return math.${name}()`, '0')).toContain('bad argument #1');
+  test('math.sin is rounded by another C library', () => {
+    expect(ask('EVAL', "return ('%.17g'):format(math.sin(0.117))", '0')).toContain('0.11673324714446585'); // Redis: …84
+  });
+
+  test('the level of an error cannot name a caller of pcall', () => {
+    expect(ask('EVAL', "return select(2, pcall(function() error('x', 3) end))", '0')).toBe('$1\r\nx\r\n');
   });
 
   test('cjson.encode rejects a sparse array of two billion elements without trying to encode it', () => {
@@ -214,7 +215,7 @@ describe('lua-enable-deprecated-api', () => {
   const NOT_YOURS = "'setfenv' cannot change environment of given object";
   const server = new TestNode('lua-enable-deprecated-api yes');
 
-  // The replies match Redis, except for the last two: a proxy hides its metatable, and shared functions are read-only.
+  // The replies match Redis, except for the last two: newproxy hides its metatable, and shared functions are read-only.
   // biome-ignore format: a table
   test.each([
     ['return type(newproxy(true))',                                       '$8\r\nuserdata\r\n'],

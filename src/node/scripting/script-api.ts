@@ -37,6 +37,11 @@ export class NodeScriptApi implements ScriptApi {
     this.calls.done();
   }
 
+  isLogged(level: number): boolean {
+    const { loglevel } = this.node.config;
+    return loglevel !== 'nothing' && level >= LEVELS.indexOf(loglevel);
+  }
+
   log(level: number, text: string): void {
     this.node.log(LEVELS[level] ?? 'notice', text);
   }

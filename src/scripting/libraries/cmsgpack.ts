@@ -66,10 +66,7 @@ export class Cmsgpack {
       api.luaL_argerror(state, 0, lua.name('Too many arguments for MessagePack pack.'));
     }
     output.restart();
-    for (let i = 1; i <= count; i++) {
-      api.lua_pushvalue(state, i);
-      this.packer.pack(state, 0);
-    }
+    for (let i = 1; i <= count; i++) this.packer.packArgument(state, i);
     output.push(state);
     return 1;
   }

@@ -1,7 +1,7 @@
 /**
  * The metatable with which `cjson.decode_array_with_array_mt` marks arrays, so that an empty one is encoded as `[]`.
  *
- * It is created empty. The sandbox turns it into a read-only proxy for `{ __is_cjson_array = true }`.
+ * It is created empty. The sandbox sets its `__is_cjson_array` and makes it read-only.
  */
 import { type Lua, REGISTRY } from '../lua.js';
 
@@ -26,18 +26,15 @@ export class ArrayMetatable {
     this.lua.api.lua_setmetatable(state, -2);
   }
 
-  /** Whether the table on top of the stack has this metatable, or another with a true `__is_cjson_array`. */
+  /** Whether the table on top of the stack has a metatable with a true `__is_cjson_array`. */
   isMarked(state: number): boolean {
     const { lua } = this;
     const { api } = lua;
     if (api.lua_getmetatable(state, -1) === 0) return false;
-    this.push(state);
-    const isOwn = api.lua_rawequal(state, -1, -2) !== 0;
-    api.lua_settop(state, -2);
     lua.pushName(state, '__is_cjson_array');
     api.lua_rawget(state, -2); // a metamethod could change the tables that are being encoded
     const hasFlag = api.lua_toboolean(state, -1) !== 0;
     api.lua_settop(state, -3);
-    return isOwn || hasFlag;
+    return hasFlag;
   }
 }

@@ -5,31 +5,28 @@
  */
 import type { Profile } from '../../base/profiles.js';
 import type { Lua } from '../lua.js';
-import { Bit } from './bit.js';
+import { BIT_FUNCTIONS } from '../wasm/lua-bit.js';
 import { Cjson } from './cjson.js';
 import { Cmsgpack } from './cmsgpack.js';
 import { ArrayMetatable } from './json-arrays.js';
 import { Output } from './output.js';
-import { replaceFormat, replaceRep } from './string-format.js';
+import { replaceRep } from './string-rep.js';
 import { Struct } from './struct.js';
-import { replaceToNumber } from './to-number.js';
 
 /**
- * Pushes a table of the libraries by name, and replaces `tonumber`, `string.rep` and `string.format`. The table also
- * has cjson's `array_metatable` if the profile does.
+ * Pushes a table of the libraries by name, and replaces `string.rep`. The table also has cjson's `array_metatable` if
+ * the profile does.
  */
 export function pushLibraries(lua: Lua, state: number, profile: Profile): void {
   const arrays = profile.cjsonArrayMetatable ? new ArrayMetatable(lua, state) : null;
   const output = new Output(lua);
   lua.releaseBuffers = () => output.release();
-  replaceToNumber(lua, state);
   replaceRep(lua, state, output);
-  replaceFormat(lua, state);
   const libraries = {
     cjson: new Cjson(lua, output, arrays),
     cmsgpack: new Cmsgpack(lua, output),
     struct: new Struct(lua, output),
-    bit: new Bit(lua),
+    bit: { push: () => pushBit(lua, state) },
   };
   lua.api.lua_createtable(state, 0, 4);
   for (const [name, library] of Object.entries(libraries)) {
@@ -39,4 +36,12 @@ export function pushLibraries(lua: Lua, state: number, profile: Profile): void {
   if (arrays === null) return;
   arrays.push(state);
   lua.api.lua_setfield(state, -2, lua.name('array_metatable'));
+}
+
+function pushBit(lua: Lua, state: number): void {
+  lua.api.lua_createtable(state, 0, BIT_FUNCTIONS.length);
+  for (const { name } of BIT_FUNCTIONS) {
+    lua.pushExported(state, name);
+    lua.api.lua_setfield(state, -2, lua.name(name));
+  }
 }

@@ -4,10 +4,11 @@
  *   1  01     -1  ff     300  cd 01 2c     0.5  ca 3f000000     0.1  cb 3fb9…     'ab'  a2 61 62     nil, functions  c0
  *   {1, 2}  92 01 02     {a = 1}  81 a1 61 01     {}  90      a table is an array if its keys are exactly 1 to n
  *
- * HOT path (benchmark: scripts). Recursion is safe here, because a table nested more than 16 levels deep is encoded as
- * nil.
+ * HOT path (benchmark: lua). Recursion is safe here, because a table nested more than 16 levels deep is encoded as
+ * nil. Values are read at their addresses, which stay valid because no Lua code and no collection runs meanwhile.
  */
 import { type Lua, TYPE } from '../lua.js';
+import { LuaValues, NOTHING } from '../lua-values.js';
 import { HALVES, split, truncated } from './int64.js';
 import type { Output } from './output.js';
 
@@ -21,83 +22,62 @@ const [STRING8, STRING16, STRING32, LIST16, MAP16] = [0xd9, 0xda, 0xdb, 0xdc, 0x
 const [SHORT_MAP, SHORT_LIST, SHORT_STRING] = [0x80, 0x90, 0xa0];
 
 export class MessagePacker {
+  private readonly values: LuaValues;
+
   constructor(
     private readonly lua: Lua,
     private readonly output: Output,
-  ) {}
+  ) {
+    this.values = new LuaValues(lua);
+  }
 
-  /** Pops the top of the stack and encodes it. */
-  pack(state: number, level: number): void {
-    const { api } = this.lua;
-    const { output } = this;
-    switch (api.lua_type(state, -1)) {
-      case TYPE.STRING:
-        this.string(state);
-        break;
-      case TYPE.NUMBER:
-        this.number(state, api.lua_tonumber(state, -1));
-        break;
-      case TYPE.BOOLEAN:
-        output.byte(state, api.lua_toboolean(state, -1) === 0 ? FALSE : TRUE);
-        break;
-      case TYPE.TABLE:
-        if (level === MAX_NESTING) output.byte(state, NIL);
-        else if (this.isList(state)) this.list(state, level + 1);
-        else this.map(state, level + 1);
-        break;
-      default:
-        output.byte(state, NIL);
-    }
-    api.lua_settop(state, -2);
+  /** Encodes the argument at stack index `i`. */
+  packArgument(state: number, i: number): void {
+    this.pack(state, this.values.argument(state, i), 0);
+  }
+
+  private pack(state: number, value: number, level: number): void {
+    const { output, values } = this;
+    const type = values.type(value);
+    if (type === TYPE.STRING) this.string(state, value);
+    else if (type === TYPE.NUMBER) this.number(state, values.number(value));
+    else if (type === TYPE.BOOLEAN) output.byte(state, values.boolean(value) ? TRUE : FALSE);
+    else if (type === TYPE.TABLE && level < MAX_NESTING) this.table(state, value, level + 1);
+    else output.byte(state, NIL);
   }
 
   // ── tables ────────────────────────────────────────────────────────────────
 
-  /** Whether the table's keys are exactly 1 to n. Keys must fit in a C int. */
-  private isList(state: number): boolean {
-    const { lua } = this;
-    const { api } = lua;
-    const top = api.lua_gettop(state);
+  /** A table is an array if its keys are exactly 1 to n. They must fit in a C int. */
+  private table(state: number, table: number, level: number): void {
+    const { values } = this;
     let count = 0;
     let max = 0;
-    api.luaL_checkstack(state, 2, lua.name('in function table_is_an_array'));
-    api.lua_pushnil(state);
-    while (api.lua_next(state, -2) !== 0) {
-      api.lua_settop(state, -2);
-      const key = api.lua_type(state, -1) === TYPE.NUMBER ? api.lua_tonumber(state, -1) : 0;
-      if (key <= 0 || key !== (key | 0)) {
-        api.lua_settop(state, top);
-        return false;
-      }
-      if (key > max) max = key;
-      count++;
+    let hasOnlyIndexes = true;
+    for (let i = values.nextPosition(table, 1); i !== 0; i = values.nextPosition(table, i + 1), count++) {
+      const at = values.keyAt(table, i);
+      const key = at === NOTHING ? i : values.type(at) === TYPE.NUMBER ? values.number(at) : 0;
+      if (key <= 0 || key !== (key | 0)) hasOnlyIndexes = false;
+      else if (key > max) max = key;
     }
-    return max === count;
+    this.lua.addWork(values.arrayLength(table) + values.nodeCount(table)); // a large table may be empty
+    if (hasOnlyIndexes && max === count) this.list(state, table, count, level);
+    else this.map(state, table, count, level);
   }
 
-  private list(state: number, level: number): void {
-    const { lua } = this;
-    const length = lua.api.lua_objlen(state, -1);
-    this.header(state, length, SHORT_LIST, LIST16);
-    lua.api.luaL_checkstack(state, 1, lua.name('in function mp_encode_lua_table_as_array'));
-    for (let i = 1; i <= length; i++) {
-      lua.api.lua_rawgeti(state, -1, i);
-      this.pack(state, level);
-    }
+  private list(state: number, table: number, count: number, level: number): void {
+    this.header(state, count, SHORT_LIST, LIST16);
+    for (let i = 1; i <= count; i++) this.pack(state, this.values.item(table, i), level);
   }
 
-  private map(state: number, level: number): void {
-    const { lua } = this;
-    const { api } = lua;
-    let length = 0;
-    api.luaL_checkstack(state, 3, lua.name('in function mp_encode_lua_table_as_map'));
-    for (api.lua_pushnil(state); api.lua_next(state, -2) !== 0; length++) api.lua_settop(state, -2);
-    this.header(state, length, SHORT_MAP, MAP16);
-    api.lua_pushnil(state);
-    while (api.lua_next(state, -2) !== 0) {
-      api.lua_pushvalue(state, -2);
-      this.pack(state, level);
-      this.pack(state, level);
+  private map(state: number, table: number, count: number, level: number): void {
+    const { values } = this;
+    this.header(state, count, SHORT_MAP, MAP16);
+    for (let i = values.nextPosition(table, 1); i !== 0; i = values.nextPosition(table, i + 1)) {
+      const key = values.keyAt(table, i);
+      if (key === NOTHING) this.natural(state, i);
+      else this.pack(state, key, level);
+      this.pack(state, values.valueAt(table, i), level);
     }
   }
 
@@ -113,15 +93,14 @@ export class MessagePacker {
 
   // ── strings and numbers ───────────────────────────────────────────────────
 
-  private string(state: number): void {
-    const { lua, output } = this;
-    const at = lua.stringAt(state, -1);
-    const length = lua.lastLength;
+  private string(state: number, value: number): void {
+    const { output, values } = this;
+    const length = values.length(value);
     if (length < 32) output.byte(state, SHORT_STRING | length);
     else if (length <= 0xff) this.marked(state, STRING8, length, 1);
     else if (length <= 0xffff) this.marked(state, STRING16, length, 2);
     else this.marked(state, STRING32, length, 4);
-    output.copy(state, at, length);
+    output.copy(state, values.bytes(value), length);
   }
 
   /** Writes a number. An integer uses the shortest encoding that holds it. */

@@ -7,9 +7,12 @@
  * `reserve` may move the buffer and grow Lua's memory, so read `lua.u8` and `end` again after calling it. All libraries
  * share one buffer, because none of them calls back into Lua.
  */
+import { copyBytes } from '../../base/bytes.js';
 import type { Lua } from '../lua.js';
 
 const SMALLEST = 4096;
+/** Up to this length, a loop is faster than a call of `copyWithin`. */
+const SHORT_BYTES = 64;
 /**
  * A buffer larger than this is freed once its contents have been pushed. If an error prevents the push, the next
  * `restart` frees the buffer.
@@ -73,7 +76,9 @@ export class Output {
   /** Appends bytes from Lua's memory. */
   copy(state: number, from: number, length: number): void {
     this.reserve(state, length);
-    this.lua.u8.copyWithin(this.end, from, from + length);
+    const { u8, view } = this.lua;
+    if (length <= SHORT_BYTES) copyBytes(u8, view, this.end, u8, view, from, length);
+    else u8.copyWithin(this.end, from, from + length);
     this.end += length;
   }
 

@@ -25,8 +25,6 @@ const SIZES = new Uint8Array(128);
 for (const [option, size] of Object.entries({ b: 1, B: 1, h: 2, H: 2, l: 8, L: 8, T: 8, f: 4, d: 8, x: 1 })) {
   SIZES[option.charCodeAt(0)] = size;
 }
-/** Fixed-size options that are not integers. */
-const OTHERS: readonly number[] = [OPTION.FLOAT, OPTION.DOUBLE, OPTION.PADDING];
 const [ZERO, LETTER_I, CAPITAL_I] = [48, 105, 73];
 const LOWER = 32;
 const INT_BYTES = 4;
@@ -86,7 +84,7 @@ export class StructFormat {
   get isInteger(): boolean {
     const { option } = this;
     if (option === LETTER_I || option === CAPITAL_I) return true;
-    return (SIZES[option] ?? 0) > 0 && !OTHERS.includes(option);
+    return (SIZES[option] ?? 0) > 0 && option !== OPTION.FLOAT && option !== OPTION.DOUBLE && option !== OPTION.PADDING;
   }
 
   get isSigned(): boolean {

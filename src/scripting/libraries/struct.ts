@@ -4,6 +4,7 @@
  *   pack('>hs', 258, 'ab')  "\1\2ab\0"       unpack('>hs', "\1\2ab\0")  258, 'ab', 6       size('!4 b i')  8
  */
 import type { Lua, Native } from '../lua.js';
+import { LuaValues } from '../lua-values.js';
 import { HALVES, join, joinUnsigned, split, splitUnsigned, truncated } from './int64.js';
 import type { Output } from './output.js';
 import { OPTION, StructFormat } from './struct-format.js';
@@ -14,12 +15,14 @@ const STACK_SLOTS = 2;
 
 export class Struct {
   private readonly format: StructFormat;
+  private readonly values: LuaValues;
 
   constructor(
     private readonly lua: Lua,
     private readonly output: Output,
   ) {
     this.format = new StructFormat(lua);
+    this.values = new LuaValues(lua);
   }
 
   push(state: number): void {
@@ -112,23 +115,25 @@ export class Struct {
    * the data.
    */
   private unpack(state: number): number {
-    const { format, lua } = this;
+    const { format, lua, values } = this;
     const { api } = lua;
     format.begin(state);
     const data = lua.stringArgument(state, 2);
     const length = lua.lastLength;
-    let position = api.lua_type(state, 3) <= 0 ? 1 : truncated(api.luaL_checknumber(state, 3));
-    if (position === 0) api.luaL_argerror(state, 3, lua.name('offset must be 1 or greater'));
-    position--;
-    api.lua_settop(state, 2);
+    let position = 0;
+    if (values.count(state) > 2) {
+      if (api.lua_type(state, 3) > 0) position = truncated(api.luaL_checknumber(state, 3)) - 1;
+      if (position === -1) api.luaL_argerror(state, 3, lua.name('offset must be 1 or greater'));
+      api.lua_settop(state, 2);
+    }
     while (format.next(state)) {
       position += format.paddingAt(position);
       this.mustHold(state, position, format.size, length);
-      api.luaL_checkstack(state, STACK_SLOTS, lua.name('too many results'));
+      if (!values.reserve(state, STACK_SLOTS)) api.luaL_checkstack(state, STACK_SLOTS, lua.name('too many results'));
       position += this.unpackOne(state, data + position, length - position);
     }
-    api.lua_pushnumber(state, position + 1);
-    return api.lua_gettop(state) - 2;
+    values.pushNumber(state, position + 1);
+    return values.count(state) - 2;
   }
 
   private mustHold(state: number, position: number, size: number, length: number): void {
@@ -141,13 +146,13 @@ export class Struct {
    * the number of bytes consumed.
    */
   private unpackOne(state: number, at: number, left: number): number {
-    const { format, lua } = this;
-    const { api, view } = lua;
+    const { format, values } = this;
+    const { view } = this.lua;
     if (format.option === OPTION.STRING) return this.unpackString(state, at, left);
     if (format.option === OPTION.CHARACTERS) return this.unpackCharacters(state, at, left);
-    if (format.isInteger) api.lua_pushnumber(state, this.integerAt(at));
-    else if (format.option === OPTION.FLOAT) api.lua_pushnumber(state, view.getFloat32(at, format.isLittle));
-    else if (format.option === OPTION.DOUBLE) api.lua_pushnumber(state, view.getFloat64(at, format.isLittle));
+    if (format.isInteger) values.pushNumber(state, this.integerAt(at));
+    else if (format.option === OPTION.FLOAT) values.pushNumber(state, view.getFloat32(at, format.isLittle));
+    else if (format.option === OPTION.DOUBLE) values.pushNumber(state, view.getFloat64(at, format.isLittle));
     else if (format.option !== OPTION.PADDING) format.applyControl(state);
     return format.size;
   }

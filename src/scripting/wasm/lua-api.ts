@@ -8,8 +8,21 @@ export type Address = number;
 
 /** The import through which json_decode calls the tokenizer. Only libraries that are never loaded used it. */
 export const JSON_SCALAR_IMPORT = '__syscall_unlinkat';
+/** The import through which luaO_str2d calls the parser of long decimal numbers. No reachable code used it. */
+export const DECIMAL_IMPORT = '__syscall_dup3';
 /** The deepest nesting for which json_decode and json_encode are used. Both are recursive. */
 export const JSON_LEVELS = 64;
+
+/** The import through which a long loop calls the timeout check. It was a clock function that no script can reach. */
+export const TIMEOUT_IMPORT = '_emscripten_get_now_is_monotonic';
+/** The addresses of the timeout counter and the work counter, which lua-loops.ts explains. */
+export const COUNTER = 512;
+export const WORK = 516;
+/**
+ * A bit of a thread's hook mask that Lua does not use. It makes the hook run once, as soon as the thread can yield
+ * again. Lua's return hook would run after every comparison of table.sort.
+ */
+export const ON_YIELDABLE = 16;
 
 /** Lua's C API. `state` is a lua_State pointer, and `i` is a stack index. */
 export interface LuaApi {
@@ -84,6 +97,8 @@ export interface LuaApi {
   /** Added by lua-json.ts. */
   json_decode(state: Address, at: Address, levels: number): Address;
   json_encode(value: Address, to: Address, limit: Address, levels: number): Address;
+  /** Added by lua-sha1.ts. Returns the number of values that it pushed. */
+  push_sha1(state: Address, at: Address, length: number): number;
 }
 
 /** Runtime support that Emscripten adds. */
@@ -92,7 +107,6 @@ export interface Emscripten {
   readonly __indirect_function_table: WebAssembly.Table;
   stackSave(): number;
   stackRestore(at: number): void;
-  setThrew(threw: number, value: number): void;
   emscripten_stack_init(): void;
   __wasm_call_ctors(): void;
 }

@@ -10,8 +10,12 @@
  * - Integer arguments. They have 64 bits in Redis and 32 bits in this build. Most functions use only the low 32 bits
  *   in both builds. String positions, as in `s:sub(1, 2^32)`, are clamped instead. Positions of 2^63 or more become
  *   the minimum integer, as on x86-64.
- * - math.frexp. It returns the exponent 0 for inf and nan, as in Redis.
- * - Speed. The allocator and sprintf get a fast path (lua-fast-paths.ts). cjson gets new functions (lua-json.ts).
+ * - Numbers as text. tonumber and string.format have 64-bit integers, and fast paths for doubles (lua-numbers.ts).
+ * - math. frexp returns the exponent 0 for inf and nan, and of two bad arguments the second is reported, as in Redis.
+ * - unpack. Its count of values can overflow, so lua_checkstack refuses a negative count.
+ * - Read-only tables, for the sandbox (lua-read-only.ts).
+ * - Speed. Common C functions get a fast path (lua-fast-paths.ts). cjson, bit, pcall and redis.sha1hex get new
+ *   functions (lua-json.ts, lua-bit.ts, lua-protect.ts, lua-sha1.ts).
  * - Loop counters. They let sextet suspend or abort a slow script (lua-loops.ts).
  *
  * The risk: the function indexes, byte patterns and structure offsets in this directory are valid for one exact build.
@@ -21,12 +25,46 @@
  * new binary and derive every index, pattern and offset again.
  */
 
-import { assembleBody, prepend } from '../../base/wasm-assembler.js';
+import { assembleBody, assembleCode, prepend } from '../../base/wasm-assembler.js';
 import { addFunctions, mapBodies, mapInstructions, OP } from '../../base/wasm-instructions.js';
 import { replaceOnce } from './replace-once.js';
-import { ALLOCATE, FORMAT_INTEGER, L_ALLOC } from './lua-fast-paths.js';
-import { FIRST_ADDED, JSON_FUNCTIONS } from './lua-json.js';
-import { countLoops } from './lua-loops.js';
+import { BIT_FUNCTIONS } from './lua-bit.js';
+import {
+  addToBuffer,
+  allocate,
+  checkInteger,
+  checkNumber,
+  checkType,
+  compareMemory,
+  copyMemory,
+  findByte,
+  getField,
+} from './lua-fast-paths.js';
+import { JSON_FUNCTIONS } from './lua-json.js';
+import { countLoops, onCallbackReturn, onReturn } from './lua-loops.js';
+import { char } from './lua-macros.js';
+import {
+  readNumber,
+  readUnsigned,
+  storeSigned,
+  storeUnsigned,
+  takeUnsigned,
+  writeDouble,
+  writeOther,
+} from './lua-numbers.js';
+import { acceptTailCall, PROTECTED_CALL, runProtected } from './lua-protect.js';
+import { checkAssignment, checkMetatable } from './lua-read-only.js';
+import { PUSH_SHA1 } from './lua-sha1.js';
+import {
+  FIRST_ADDED,
+  L_ALLOC,
+  LUA_CHECKSTACK,
+  LUAD_PRECALL,
+  LUAL_CHECKNUMBER,
+  LUAO_STR2D,
+  MEMCPY,
+  SPRINTF,
+} from './lua-symbols.js';
 
 const IMPORTED_FUNCTIONS = 27;
 
@@ -47,31 +85,84 @@ const POSITION_CALLS = new Map([
 const withClampedPositions = (body: Buffer): Buffer =>
   mapInstructions(body, OP.CALL, (call) => POSITION_CALLS.get(call.toString('hex')) ?? call);
 
-/** Takes the 40 bytes of Emscripten's setjmp table from l_alloc's free lists. Local 5 holds the table's address. */
-const SETJMP_CALLS = new Map([
-  ['109704', bytesOf('410041004128108401')], // malloc(40) becomes l_alloc(40, 0, 0, 40), which ignores argument 1
-  ['109a04', bytesOf('2005412841001084011a')], // free(table) becomes l_alloc(table, table, 40, 0)
-]);
+type Patch = (body: Buffer) => Buffer;
 
-const PATCHES: ReadonlyMap<number, (body: Buffer) => Buffer> = new Map([
+const STRTOUL = 517;
+/** The variant of sprintf that the compiler chose for formats without doubles. */
+const SIPRINTF = 497;
+
+const startWith =
+  (source: () => string): Patch =>
+  (body) =>
+    prepend(body, source());
+
+const checkSecondFirst = startWith(() => `(param $state i32) (drop (call ${LUAL_CHECKNUMBER} $state 2))`);
+
+/** Lua tries strtoul if strtod stops at an "x". With glibc that never gives a number, but here "0x" would be 0. */
+const patchStr2d: Patch = (body) =>
+  prepend(replaceOnce(body, assembleCode(`(call ${STRTOUL})`), assembleCode('(return 0)')), readNumber());
+
+/** The length modifier "l" becomes "j", which has 64 bits. The second and third call of siprintf print integers. */
+function patchFormat(body: Buffer): Buffer {
+  const [oldModifier, modifier] = ['l', 'j'].map((letter) => assembleCode(`(i32.const ${char(letter)})`));
+  const call = assembleCode(`(call ${SIPRINTF})`);
+  const stores = ['', storeSigned(), storeUnsigned(), ''].map((source) => assembleCode(source, { $frame: 1, $x: 12 }));
+  const widened = mapInstructions(body, OP.CONST, (old) => (old.equals(oldModifier) ? modifier : old));
+  return mapInstructions(widened, OP.CALL, (old) => (old.equals(call) ? Buffer.concat([stores.shift()!, old]) : old));
+}
+
+/** The last of the three indirect calls in luaD_precall is that of the C function. The others call the hook. */
+const patchPrecall: Patch = (body) =>
+  mapInstructions(body, OP.CALL_INDIRECT, (call, i) =>
+    i < 2 ? call : Buffer.concat([call, assembleCode(acceptTailCall(), { $results: 1, $frame: 8 })]),
+  );
+
+const patchCall: Patch = (body) =>
+  mapInstructions(body, OP.RETURN, (old) => Buffer.concat([assembleCode(onCallbackReturn(), { $state: 0 }), old]));
+
+const PATCHES: ReadonlyMap<number, Patch> = new Map([
+  [LUA_CHECKSTACK, startWith(() => '(param $state i32) (param $count i32) (if (i32.lt_s $count 0) (then (return 0)))')],
   // lua_tointeger: `|n| < 2^31 ? trunc(n) : INT_MIN` becomes `|n| < 2^63 ? low 32 bits of trunc(n) : 0`
   [
     48,
     (body) => replaceOnce(body, bytesOf('e0416304402003aa0c010b418080808078'), bytesOf('e0436304402003b0a70c010b4100')),
   ],
-  [L_ALLOC, (body) => prepend(body, ALLOCATE)],
-  // luaD_rawrunprotected, which every script calls
-  [232, (body) => mapInstructions(body, OP.CALL, (call) => SETJMP_CALLS.get(call.toString('hex')) ?? call)],
+  [78, startWith(checkMetatable)], // lua_setmetatable
+  [107, startWith(checkType)], // luaL_checktype
+  [LUAL_CHECKNUMBER, startWith(checkNumber)],
+  [111, startWith(checkInteger)], // luaL_checkinteger
+  [120, startWith(addToBuffer)], // luaL_addlstring
+  [L_ALLOC, startWith(allocate)],
+  // tonumber
+  [160, (body) => replaceOnce(body, assembleCode('(f64.convert_i32_u $n)', { $n: 4 }), assembleCode(takeUnsigned()))],
+  [232, () => assembleBody(runProtected())], // luaD_rawrunprotected
+  [LUAD_PRECALL, patchPrecall],
+  [237, startWith(onReturn)], // luaD_poscall
+  [238, patchCall], // luaD_call
+  [304, checkSecondFirst], // math.atan2
+  [312, checkSecondFirst], // math.fmod
   // math.frexp: initialise the exponent to 0, because this C library does not set it for inf and nan
   [313, (body) => replaceOnce(body, bytesOf('2001410c6a'), bytesOf('2001410036020c2001410c6a'))],
+  [314, checkSecondFirst], // math.ldexp
+  [320, checkSecondFirst], // math.pow
   // luaM_realloc_: call l_alloc directly instead of through its pointer
   [330, (body) => replaceOnce(body, bytesOf('200428020c110200'), bytesOf('108401'))],
+  [LUAO_STR2D, patchStr2d],
   // luaS_newlstr: the hash step `(length >> 5) + 1` becomes `(length >> 31) + 1`, which is always 1
   [389, (body) => replaceOnce(body, bytesOf('2002200241057622'), bytesOf('20022002411f7622'))],
   [391, withClampedPositions], // string.byte
   [396, withClampedPositions], // string.find and string.match
+  [397, patchFormat], // string.format
   [409, withClampedPositions], // string.sub
-  [498, (body) => prepend(body, FORMAT_INTEGER)],
+  [418, startWith(checkAssignment)], // luaH_set
+  [419, startWith(checkAssignment)], // luaH_setnum
+  [442, startWith(getField)], // luaV_gettable
+  [MEMCPY, startWith(copyMemory)],
+  [490, startWith(findByte)], // memchr
+  [491, startWith(compareMemory)], // memcmp
+  [SIPRINTF, startWith(writeOther)],
+  [SPRINTF, startWith(writeDouble)],
+  [STRTOUL, () => assembleBody(readUnsigned())],
 ]);
 
 /** Returns a patched copy of the stock Lua binary. */
@@ -80,6 +171,7 @@ export function patchLua(original: Buffer): Buffer {
     const fn = IMPORTED_FUNCTIONS + index;
     return countLoops(PATCHES.get(fn)?.(body) ?? body, fn);
   });
-  const added = JSON_FUNCTIONS.map(({ name, type, source }) => ({ name, type, body: assembleBody(source()) }));
+  const sources = [...JSON_FUNCTIONS, ...BIT_FUNCTIONS, PROTECTED_CALL, PUSH_SHA1];
+  const added = sources.map(({ name, type, source }) => ({ name, type, body: assembleBody(source()) }));
   return addFunctions(patched, FIRST_ADDED, added);
 }

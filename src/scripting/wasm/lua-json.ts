@@ -7,7 +7,6 @@
  * HOT path (benchmarks: scripts, jobs).
  */
 import { TYPE } from '../lua.js';
-import { NUMBER_FORMAT } from './lua-fast-paths.js';
 import {
   NODE_BYTES,
   STATE_TOP,
@@ -24,40 +23,35 @@ import {
   VALUE_TYPE,
   VALUE_UPPER_HALF,
 } from './lua-layout.js';
+import { type AddedSource, advance, char, copyValue, plus, typeOf, whileTrue } from './lua-macros.js';
+import {
+  FIRST_ADDED,
+  LUA_CHECKSTACK,
+  LUA_CREATETABLE,
+  LUA_PUSHLSTRING,
+  LUA_RAWSET,
+  LUA_RAWSETI,
+  LUAH_SETSTR,
+  NUMBER_FORMAT,
+  PUSH_JSON_SCALAR,
+  SPRINTF,
+  TAKES_2,
+  TAKES_3,
+  TAKES_4,
+} from './lua-symbols.js';
 
-/** Function indexes in the pinned binary. `PUSH_SCALAR` is the import `JSON_SCALAR_IMPORT`. */
-const PUSH_SCALAR = 15;
-const LUA_CHECKSTACK = 28;
-const LUA_PUSHLSTRING = 59;
-const LUA_CREATETABLE = 71;
-const LUA_RAWSET = 76;
-const LUA_RAWSETI = 77;
-const LUAH_SETSTR = 420;
-const SPRINTF = 498;
-export const FIRST_ADDED = 566;
 /** The added functions, in the order of `JSON_FUNCTIONS`. */
 const [DECODE, DECODE_TABLE, BUILD_LIST, BUILD_OBJECT, ENCODE, ENCODE_TABLE] = [0, 1, 2, 3, 4, 5].map(
   (i) => FIRST_ADDED + i,
 );
-/** The binary's type indexes for functions that take two, three or four i32 and return one. */
-const [TAKES_2, TAKES_3, TAKES_4] = [4, 1, 2];
 
 /** A value and a key, on the stack or as a table's node. */
 const PAIR_BYTES = NODE_BYTES;
 
-const char = (text: string): number => text.charCodeAt(0);
-const plus = (name: string, n: number | string): string => `(i32.add ${name} ${n})`;
-const advance = (name: string, n: number): string => `(local.set ${name} ${plus(name, n)})`;
 const declineIf = (condition: string): string => `(if ${condition} (then (return 0)))`;
 const isOneOf = (name: string, chars: string): string =>
   [...chars].map((each) => `(i32.eq ${name} ${char(each)})`).reduce((a, b) => `(i32.or ${a} ${b})`);
-const typeOf = (value: string): string => `(i32.load offset=${VALUE_TYPE} ${value})`;
 const second = (pair: string): string => plus(pair, VALUE_BYTES);
-const copyValue = (to: string, from: string): string =>
-  `(i64.store ${to} (i64.load ${from})) (i32.store offset=${VALUE_TYPE} ${to} ${typeOf(from)})`;
-/** Repeats `body` while `condition` holds. */
-const whileTrue = (condition: string, body: string): string =>
-  `(loop $again (if ${condition} (then ${body} (br $again))))`;
 const fourBytes = (text: string): number => Buffer.from(text).readInt32LE();
 
 // ── decoding ────────────────────────────────────────────────────────────────
@@ -114,7 +108,7 @@ const decodeValue = (): string => `
     ${decodeWord('true', TYPE.BOOLEAN, 1)}
     ${decodeWord('false', TYPE.BOOLEAN, 0)}
     ${decodeWord('null', TYPE.LIGHT_USERDATA, 0)})
-  (return (call ${PUSH_SCALAR} $state $from 0))`;
+  (return (call ${PUSH_JSON_SCALAR} $state $from 0))`;
 
 const decodeNext = `(i32.eqz (local.tee $at (call ${DECODE} $state $at $levels)))`;
 
@@ -221,11 +215,8 @@ const buildObject = (): string => `${BUILD_HEADER}
 
 /** Each value leaves this much space: enough for a number, and for the brackets of all open tables. */
 const SPARE_BYTES = 128;
-/** The address of sprintf's argument. Like the loop counters, it is below the memory that the C code uses. */
-const NUMBER_ARGUMENT = 520;
-/** The sign bit and the exponent in the upper half of a double. */
-const [SIGN, EXPONENT] = [1 << 31, 0x7ff0_0000];
-const READ_UPPER_HALF = `(local.tee $upper (i32.load offset=${VALUE_UPPER_HALF} $value))`;
+/** The exponent in the upper half of a double. */
+const EXPONENT = 0x7ff0_0000;
 
 const write = (byte: number | string): string => `(i32.store8 $to ${byte}) ${advance('$to', 1)}`;
 const returnWord = (word: string): string =>
@@ -237,7 +228,7 @@ const ENCODE_HEADER = '(param $value i32) (param $to i32) (param $limit i32) (pa
 
 /** Writes a value at `$to` and returns its end. Declines rare control characters, inf, nan and a full buffer. */
 const encodeValue = (): string => `${ENCODE_HEADER}
-  (local $type i32) (local $at i32) (local $end i32) (local $byte i32) (local $upper i32)
+  (local $type i32) (local $at i32) (local $end i32) (local $byte i32)
   ${declineIf(`(i32.gt_u ${plus('$to', SPARE_BYTES)} $limit)`)}
   (if (i32.eq (local.tee $type ${typeOf('$value')}) ${TYPE.STRING}) (then
     (local.set $at ${plus('(i32.load $value)', STRING_DATA)})
@@ -257,12 +248,8 @@ const encodeValue = (): string => `${ENCODE_HEADER}
     ${write(char('"'))}
     (return $to)))
   (if (i32.eq $type ${TYPE.NUMBER}) (then
-    ${declineIf(`(i32.eq (i32.and ${READ_UPPER_HALF} ${EXPONENT}) ${EXPONENT})`)}
-    ;; sprintf has a fast path for integers without a sign.
-    (if (i32.and $upper ${SIGN}) (then ${write(char('-'))}))
-    (i32.store ${NUMBER_ARGUMENT} (i32.load $value))
-    (i32.store offset=4 ${NUMBER_ARGUMENT} (i32.and $upper ${~SIGN}))
-    (call ${SPRINTF} $to ${NUMBER_FORMAT} ${NUMBER_ARGUMENT})
+    ${declineIf(`(i32.eq (i32.and (i32.load offset=${VALUE_UPPER_HALF} $value) ${EXPONENT}) ${EXPONENT})`)}
+    (call ${SPRINTF} $to ${NUMBER_FORMAT} $value)
     ${whileTrue('(i32.load8_u $to)', advance('$to', 1))}
     (return $to)))
   (if (i32.eq $type ${TYPE.TABLE}) (then
@@ -312,9 +299,9 @@ const encodeTable = (): string => `${ENCODE_HEADER}
   ${write(char('}'))}
   (return $to)`;
 
-/** The sources are functions, so that a server with a patched binary does not build them. */
+/** They must be the first functions that are added, because they call each other by index. */
 // biome-ignore format: a table
-export const JSON_FUNCTIONS: readonly { name: string; type: number; source: () => string }[] = [
+export const JSON_FUNCTIONS: readonly AddedSource[] = [
   { name: 'json_decode',       type: TAKES_3, source: decodeValue },
   { name: 'json_decode_table', type: TAKES_3, source: decodeTable },
   { name: 'json_build_list',   type: TAKES_2, source: buildList },

@@ -18,6 +18,16 @@
  * The function indexes and addresses are valid only for the pinned binary. lua-code.ts describes the risk.
  */
 import { mapInstructions, leb128, OP } from '../../base/wasm-instructions.js';
+import { COUNTER, ON_YIELDABLE, WORK } from './lua-api.js';
+import {
+  CALL_FUNCTION,
+  CLOSURE_IS_C,
+  STATE_BASE_CALLS,
+  STATE_CALL,
+  STATE_HOOK_MASK,
+  STATE_OPEN_CALLS,
+} from './lua-layout.js';
+import { byteField, field } from './lua-macros.js';
 import { replaceOnce } from './replace-once.js';
 
 // biome-ignore format: a table
@@ -31,15 +41,8 @@ const ENDLESS: ReadonlyMap<number, number> = new Map([
   [432,        100],              // table.sort
 ]);
 
-/**
- * The name of the import that is repurposed for the timeout check. The original import is a clock function that no
- * script can reach.
- */
-export const TIMEOUT_IMPORT = '_emscripten_get_now_is_monotonic';
+/** The function index of `TIMEOUT_IMPORT`. */
 const TIMEOUT_IMPORT_INDEX = 5;
-/** The addresses of the timeout counter and the work counter. */
-export const COUNTER = 512;
-export const WORK = 516;
 /**
  * `INTERPRETER` is the function index of luaV_execute. `OWN_COUNT` is the code in that function that computes
  * `L->hookcount - 1`. Lua calls the hook when the result is 0.
@@ -81,3 +84,24 @@ function change(address: number, operation: number, by: readonly number[]): numb
 const constant = (n: number): number[] => [CONST, (n & 127) | 128, (n >> 7) & 63];
 const load = (address: number): number[] => [CONST, 0, LOAD, 2, ...leb128(address)];
 const isNegative = (address: number): number[] => [...load(address), CONST, 0, LESS];
+
+// ── the end of a call that cannot be suspended ──────────────────────────────
+
+const hookMask = (): string => byteField(STATE_HOOK_MASK, '$state');
+const callCount = (offset: number): string => `(i32.load16_u offset=${offset} $state)`;
+
+const hookIfYieldable = (condition: string | number): string => `
+  (if (i32.and ${hookMask()} ${ON_YIELDABLE}) (then
+    (if (i32.le_u ${callCount(STATE_OPEN_CALLS)} ${callCount(STATE_BASE_CALLS)}) (then
+      (if ${condition} (then
+        (i32.store8 offset=${STATE_HOOK_MASK} $state (i32.xor ${hookMask()} ${ON_YIELDABLE}))
+        (i32.store ${WORK} 0)))))))`;
+
+/** luaD_poscall, for the return of a C function such as table.sort. */
+export const onReturn = (): string => `(param $state i32) (param $results i32) ${hookIfYieldable(1)}`;
+
+/** Code for the end of luaD_call, for the return of a metamethod or an iterator to a Lua function. */
+export function onCallbackReturn(): string {
+  const caller = field(CALL_FUNCTION, field(STATE_CALL, '$state'));
+  return hookIfYieldable(`(i32.eqz ${byteField(CLOSURE_IS_C, `(i32.load ${caller})`)})`);
+}

@@ -1,15 +1,16 @@
 /**
- * Passes random values through cjson, cmsgpack, struct and bit on Redis and sextet, and compares results and errors.
+ * Passes random values through Lua's libraries on Redis and sextet, and compares results and errors.
  *
  *   node test/conformance/differential/libraries.mjs [--cases 5000] [--seed 1]
  *
  * A case is one of SCRIPTS with valid or corrupted arguments. The Lua function `show` prints results with full
  * precision and in table order, because that order also determines the JSON output. Tables with table keys are sorted,
- * because their order depends on addresses.
+ * because their order depends on addresses. Every other case is a call of the standard library from lua-calls.mjs.
  */
 import { parseArgs } from 'node:util';
 import { compareWithRedis, CONFIG } from './server-pair.mjs';
 import { Random } from './grammar.mjs';
+import { CALL_SCRIPT, LUA_CALLS } from './lua-calls.mjs';
 
 const { values: options } = parseArgs({
   options: { cases: { type: 'string', default: '5000' }, seed: { type: 'string', default: '1' } },
@@ -53,6 +54,8 @@ const SCRIPTS = [
     (random) => [...setting(random), luaValue(random, 3), mutated(random, jsonText(random, 3))],
   ],
 ];
+
+const STANDARD_CALL = [CALL_SCRIPT, (random) => [random.pick(Object.values(LUA_CALLS))(random)]];
 
 // ── Inputs ───────────────────────────────────────────────────────────────────
 
@@ -202,14 +205,15 @@ await compareWithRedis(CONFIG, async (servers) => {
   const random = new Random(Number(options.seed));
   const counts = { passed: 0, failed: 0 };
   for (let i = 0; i < Number(options.cases); i++) {
-    const [script, makeArguments] = random.pick(SCRIPTS);
+    const [script, makeArguments] = i % 2 === 0 ? random.pick(SCRIPTS) : STANDARD_CALL;
     const args = makeArguments(random).map((text) => Buffer.from(text, 'latin1'));
     const [theirs, ours] = await Promise.all(
       clients.map((client) => client.callRaw('EVAL', SHOW + script, 0, ...args)),
     );
     counts[theirs.equals(ours) ? 'passed' : 'failed']++;
     if (theirs.equals(ours) || counts.failed > SHOWN) continue;
-    console.log(`case ${i}: ${script}\n  ${args.map((arg) => JSON.stringify(arg.toString('latin1'))).join(' ')}`);
+    const shown = args.map((arg) => JSON.stringify(arg.toString('latin1')));
+    console.log(`case ${i}: ${script === CALL_SCRIPT ? '' : script}\n  ${shown.join(' ')}`);
     for (const [name, reply] of Object.entries({ redis: theirs, ours })) {
       console.log(`  ${name.padEnd(5)} ${JSON.stringify(reply.toString('latin1')).slice(0, 600)}`);
     }
