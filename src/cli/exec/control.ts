@@ -78,7 +78,9 @@ export async function serveControl(
     restore: ({ index }) => deployments[index]!.restore().then(() => null),
     control: ({ index, action, node }) => control(action, memberNamed(serverAt(index).network, node)),
   };
-  const lock = await acquireLock(socketNameOf(secret), (caller) => respond(caller, secret, handlers));
+  // A sandbox may deny local sockets. That must not stop a command that injects no fault.
+  const onCaller = (caller: Socket): void => respond(caller, secret, handlers);
+  const lock = await acquireLock(socketNameOf(secret), onCaller, { isUnique: true }).catch(() => null);
   return { secret, close: () => lock?.drop() };
 }
 
@@ -124,8 +126,12 @@ function onFirstLine(socket: Socket, run: (line: string) => void): void {
 export async function execDeploymentsOf(options?: {
   readonly [GIVEN]: ReadonlySet<string>;
 }): Promise<ListedDeployment[]> {
-  if (!process.env[CONTROL_VARIABLE] || options?.[GIVEN].has('dir')) return [];
+  if (!process.env.SEXTET_EXEC_URLS || options?.[GIVEN].has('dir')) return [];
   const wanted = (options && selectionOf(options)?.names) ?? [];
+  if (!process.env[CONTROL_VARIABLE]) {
+    if (wanted.length > 0) return [];
+    throw new UserError('This command does not work on a development server. Give the --dir of "sextet up"');
+  }
   return (await askExec('list', {})).filter(({ name }) => wanted.length === 0 || wanted.includes(name ?? ''));
 }
 
@@ -143,7 +149,7 @@ export async function askExec<Kind extends keyof Requests>(
       resolve,
     );
   });
-  if (line === null) throw new UserError('The "sextet exec" that started this command has ended');
+  if (line === null) throw new UserError('Cannot reach the "sextet exec" that started this command. Has it ended?');
   const { response, error } = JSON.parse(line);
   if (error !== undefined) throw new UserError(error);
   return response;

@@ -24,6 +24,8 @@ export class FaultFollower {
   private outcome: Outcome = {};
   private seen = '';
   private checkedAt = 0;
+  /** Windows refuses to replace a file while its reader has it open. */
+  private isReportDue = false;
   private run: FaultRun | null = null;
 
   constructor(
@@ -62,6 +64,7 @@ export class FaultFollower {
   }
 
   private poll(): void {
+    if (this.isReportDue) this.report();
     const stamp = this.stamp();
     if (stamp === this.seen) return;
     this.seen = stamp;
@@ -110,7 +113,10 @@ export class FaultFollower {
     try {
       writeFileSync(`${path}.new`, `${JSON.stringify(report)}\n`);
       renameSync(`${path}.new`, path);
+      this.isReportDue = false;
     } catch (error) {
+      if (this.isReportDue) return;
+      this.isReportDue = true;
       this.host.log.log('verbose', byteString(`Cannot write ${REPORT_FILE}: ${(error as Error).message}`));
     }
   }

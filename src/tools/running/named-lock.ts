@@ -20,10 +20,18 @@ export interface NamedLock {
   drop(): void;
 }
 
-/** Acquires a lock. Returns null if another process holds it. */
-export async function acquireLock(name: string, onConnection: (caller: Socket) => void): Promise<NamedLock | null> {
-  const lock = needsLock() ? openLocked(`${addressOf(name)}.lock`) : null;
-  if (needsLock() && lock === null) return null;
+/**
+ * Acquires a lock. Returns null if another process holds it. A name that `isUnique` has no earlier holder, so it needs
+ * no lock file, which would stay behind.
+ */
+export async function acquireLock(
+  name: string,
+  onConnection: (caller: Socket) => void,
+  { isUnique = false } = {},
+): Promise<NamedLock | null> {
+  const hasFile = needsLock() && !isUnique;
+  const lock = hasFile ? openLocked(`${addressOf(name)}.lock`) : null;
+  if (hasFile && lock === null) return null;
   if (lock !== null) rmSync(addressOf(name), { force: true });
   const callers = new Set<Socket>();
   const server = createServer((caller) => {

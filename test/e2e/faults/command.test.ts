@@ -87,6 +87,16 @@ onLinux('a deployment of other servers refuses faults, and nothing changes', () 
   expect(project.ok('fault heal all')).toBe('No faults are in force.');
 });
 
+onLinux('inside exec --dir, reset leaves the nodes of up alone', async () => {
+  const project = new Project();
+  project.ok('up --detach --port 0 --standalone');
+  const [{ port }] = project.status().nodes;
+  await callOnce(port, 'SET', 'key', 'kept');
+  const { code, err } = project.run(`exec --dir .sextet -- ${process.execPath} ${CLI_PATH} reset`);
+  expect([code, err.includes('development server'), await callOnce(port, 'GET', 'key')]).toEqual([1, true, 'kept']);
+  await expect.poll(() => project.run('down --dir .sextet').code).toBe(0);
+});
+
 onLinux('inside exec, the commands reach a server that is down, and choose among several deployments', () => {
   const project = new Project();
   project.write('[cache]\nstandalone = true\n[queue]\nstandalone = true\nreplicas = 1\n');
