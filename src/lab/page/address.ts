@@ -17,9 +17,7 @@ export function followAddress(lab: Lab): void {
     const { scenario, player } = lab;
     if (scenario === written.scenario && (player.isPlaying || player.isSeeking)) return;
     if (scenario !== written.scenario) written = { scenario, at: performance.now() };
-    const session = lab.window === 'exercise' ? lab.session : null;
-    const hash = `#${session ? exerciseLinkOf(session.exercise) : linkOf(scenario, player.targetMs)}`;
-    if (hash !== location.hash) history.replaceState(null, '', hash);
+    writeAddress(lab);
   };
   const onChange = (): void => {
     if (lab.scenario !== written.scenario && performance.now() - written.at >= PAUSE_MS) write();
@@ -29,12 +27,36 @@ export function followAddress(lab: Lab): void {
       write();
     }, PAUSE_MS);
   };
+  // The dialog of an exercise changes the address at once. A link to the exercise that has just been closed would
+  // otherwise equal the address, and following it would raise no event.
+  let session = sessionOf(lab);
+  let isFollowingLink = false;
+  lab.onChange(() => {
+    if (sessionOf(lab) !== session && !isFollowingLink) writeAddress(lab);
+    session = sessionOf(lab);
+  });
+  const follow = (hash: string): Promise<void> => {
+    isFollowingLink = true;
+    const opened = openAddress(lab, hash); // opens or closes the dialog before it returns
+    isFollowingLink = false;
+    return opened;
+  };
   // Use the URL from the event, because `write` may already have replaced `location.hash`.
-  addEventListener('hashchange', ({ newURL }) => void openAddress(lab, new URL(newURL).hash));
-  void openAddress(lab, location.hash).then(() => {
+  addEventListener('hashchange', ({ newURL }) => void follow(new URL(newURL).hash));
+  void follow(location.hash).then(() => {
     written.scenario = lab.scenario;
     lab.onChange(onChange);
   });
+}
+
+function sessionOf(lab: Lab): Lab['session'] {
+  return lab.window === 'exercise' ? lab.session : null;
+}
+
+function writeAddress(lab: Lab): void {
+  const session = sessionOf(lab);
+  const hash = `#${session ? exerciseLinkOf(session.exercise) : linkOf(lab.scenario, lab.player.targetMs)}`;
+  if (hash !== location.hash) history.replaceState(null, '', hash);
 }
 
 async function openAddress(lab: Lab, hash: string): Promise<void> {

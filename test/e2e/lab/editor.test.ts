@@ -48,6 +48,12 @@ inBrowser('the editor', (lab) => {
     expect(await codeIn(page)).toBe(starter);
   });
 
+  test('the address leaves the exercise as soon as its dialog closes', async () => {
+    const page = await open();
+    const close = `[...document.querySelectorAll('dialog button')].find((one) => /Close/.test(one.outerHTML)).click()`;
+    expect(await page.evaluate(`${close}, location.hash`)).toMatch(/^#v1\//);
+  });
+
   test('Undo takes back a huge paste over the code after a reload', async () => {
     const page = await open();
     await replaceCode(page, '// mine');
