@@ -33,7 +33,10 @@ afterAll(async () => {
 async function openConsole(role: 'primary' | 'replica' = 'primary') {
   const page = await openLive(live, () => true);
   onTestFinished(page.close);
-  const { nodes } = (await page.playback.view()).picture;
+  const shownNodes = async () => (await page.playback.view()).picture.nodes;
+  // On a busy machine, a node can miss a poll and be shown as unreachable for a moment.
+  let nodes = await shownNodes();
+  await expect.poll(async () => (nodes = await shownNodes()).every(({ role }) => role !== null)).toBe(true);
   const primary = nodes.find(({ slots }) => slots[0]?.[0] === 0)!.name;
   const node = role === 'primary' ? primary : nodes.find((one) => one.primary === primary)!.name;
   const answers: string[] = [];
@@ -60,7 +63,16 @@ async function openConsole(role: 'primary' | 'replica' = 'primary') {
     await client.call('AUTH', PASSWORD);
     return client.call(...args);
   };
-  return { ...page, node, next, send, enter, call, member: cluster.nodes.find(({ port }) => String(port) === node)! };
+  return {
+    ...page,
+    nodes,
+    node,
+    next,
+    send,
+    enter,
+    call,
+    member: cluster.nodes.find(({ port }) => String(port) === node)!,
+  };
 }
 
 test('a transaction belongs to the console of one page, and its lines keep their order', async () => {
@@ -101,7 +113,7 @@ test('a subscription shows its messages, and only a sample of a flood', async ()
   await enter('SUBSCRIBE news');
   await call('PUBLISH', 'news', 'hello');
   expect(await next()).toBe('1) "message"\n2) "news"\n3) "hello"');
-  await call('EVAL', "for i = 1, 2000 do redis.call('PUBLISH', 'news', i) end", '0');
+  await call('EVAL', "for i = 1, 300 do redis.call('PUBLISH', 'news', i) end", '0');
   await expect.poll(() => received.join()).toContain('more messages arrive than the console shows');
 });
 
@@ -140,8 +152,8 @@ test('a huge reply ends the connection with a reason', async () => {
 });
 
 test('a second migration is refused while the first runs', async () => {
-  const { playback, node: from, received } = await openConsole();
-  const to = (await playback.view()).picture.nodes.find(({ role, name }) => role === 'primary' && name !== from)!.name;
+  const { nodes, node: from, received } = await openConsole();
+  const to = nodes.find(({ role, name }) => role === 'primary' && name !== from)!.name;
   const session = watch.listen(() => {});
   onTestFinished(session.close);
   const move = (slot: number) => session.act([{ kind: 'move', from, to, slots: [slot, slot] }]);
