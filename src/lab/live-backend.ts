@@ -4,7 +4,17 @@
  * action needs the user's confirmation. This backend cannot rewind or capture packets.
  */
 import { actionText } from '../sim/playback/link.js';
-import type { Answer, Action, Mark, PacketDetails, Scenario, Question, View } from '../sim/playback/types.js';
+import type {
+  Answer,
+  Action,
+  ActionKind,
+  LiveAction,
+  Mark,
+  PacketDetails,
+  Scenario,
+  Question,
+  View,
+} from '../sim/playback/types.js';
 import type { Capabilities, Backend } from './backend.js';
 
 const FRAGMENT = /^#live=([0-9a-f]+)$/;
@@ -42,11 +52,6 @@ export function transportFor(fragment: string): LiveTransport | null {
 }
 
 export class LiveBackend implements Backend {
-  readonly capabilities: Capabilities = {
-    time: false,
-    packets: false,
-    actions: ['kill', 'failover', 'move', 'type', 'visit'],
-  };
   /** Called with the time of each new snapshot. */
   onSnapshot: (atMs: number) => void = () => {};
   private scenario: Scenario | null = null;
@@ -87,6 +92,15 @@ export class LiveBackend implements Backend {
     });
   }
 
+  get capabilities(): Capabilities {
+    const deployment = this.latest?.picture.report?.deployment;
+    const actions: ActionKind[] = ['kill', 'failover', 'move', 'type', 'visit'];
+    if (deployment) actions.push('start');
+    if (deployment?.canPause) actions.push('pause', 'resume');
+    if (deployment?.canFaultLinks) actions.push('cut', 'mend', 'delay');
+    return { time: false, packets: false, actions };
+  }
+
   private take(view: View): void {
     const isNew = ({ atMs }: Mark) => !this.isFirst || atMs > this.markedUntilMs;
     this.marks.push(...view.marks.filter(isNew));
@@ -117,9 +131,11 @@ export class LiveBackend implements Backend {
   }
 
   /** Asks once for all actions. Resolves to false if the user declines or the cluster refuses. */
-  async perform(actions: readonly Action[]): Promise<boolean> {
-    if (!this.transport.confirm(actions.map(questionOf).join('\n'))) return false;
-    const request = { page: this.page, deed: actions.map(actionText).join('\n') };
+  async perform(actions: readonly LiveAction[]): Promise<boolean> {
+    const questions = new Set(actions.map((action) => questionOf(action, this.capabilities)));
+    if (!this.transport.confirm([...questions].join('\n'))) return false;
+    const deed = actions.map((action) => (action.kind === 'heal' ? action.kind : actionText(action))).join('\n');
+    const request = { page: this.page, deed };
     const send = async (): Promise<boolean> => (await this.post(request)) === true;
     const [first] = actions;
     if (first?.kind !== 'type') return send();
@@ -174,10 +190,27 @@ function disconnected(latest: View | null, consoles: readonly string[]): View {
  * Returns the confirmation prompt for an action. Actions need confirmation because they cannot be undone on a live
  * cluster.
  */
-function questionOf(action: Action): string {
+function questionOf(action: LiveAction, { actions }: Capabilities): string {
   switch (action.kind) {
     case 'kill':
+      if (actions.includes('start')) return `Kill the process of ${action.node}? Unsaved data will be lost.`;
       return `Stop ${action.node} with SHUTDOWN NOSAVE? Unsaved data will be lost, and the lab cannot restart the node.`;
+    case 'start':
+      return `Start ${action.node}?`;
+    case 'pause':
+      return `Pause the process of ${action.node}?`;
+    case 'resume':
+      return `Resume the process of ${action.node}?`;
+    case 'cut':
+      return `Cut the links from ${action.from.join(', ')} to ${action.to.join(', ')}?`;
+    case 'mend':
+      return `Restore the links from ${action.from.join(', ')} to ${action.to.join(', ')}?`;
+    case 'delay': {
+      const link = `the link between ${[action.from, action.to].sort().join(' and ')}`;
+      return action.ms === 0 ? `End the delay of ${link}?` : `Delay ${link} by up to ${action.ms} ms each way?`;
+    }
+    case 'heal':
+      return 'End all faults, as "sextet fault heal all" does?';
     case 'failover':
       return `Promote ${action.node} with CLUSTER FAILOVER${action.how === 'PLAIN' ? '' : ` ${action.how}`}?`;
     case 'move':

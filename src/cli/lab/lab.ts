@@ -4,15 +4,20 @@
  */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
+import { isLoopback } from '../../client/address.js';
+import { serverCommand } from '../../deploy/spawn.js';
+import type { Endpoint } from '../../tools/net/access.js';
+import { deploymentOn } from '../../tools/running/deployments.js';
 import { describePortOwner } from '../../tools/up/port-owner.js';
 import { UserError } from '../../tools/user-error.js';
+import { Deployment } from '../../tools/watch/deployment.js';
 import { Watch } from '../../tools/watch/watch.js';
 import { readExerciseLink } from '../../sim/exercises/link.js';
 import { readLessonLink } from '../../sim/lessons/link.js';
 import { readLink } from '../../sim/playback/link.js';
 import { NO_COLOR_OPTION, PORT_RANGE } from '../common-options.js';
 import { namedServers, SERVER_OPTIONS, type Server } from '../endpoints.js';
-import { endpointOf, execCluster, refuseDevelopment, resolveServer } from '../servers.js';
+import { directoryOf, endpointOf, execCluster, refuseDevelopment, resolveServer } from '../servers.js';
 import { flagOption, GIVEN, integerOption, type ParsedOptions, type Subcommand, UsageError } from '../subcommand.js';
 import { currentShell, displayPath } from '../cluster/shell-command.js';
 import { shellQuote } from '../../tools/shell-quote.js';
@@ -75,7 +80,8 @@ async function runLab(options: LabOptions, terminal: Terminal, root: string): Pr
     throw mayMeanPage ? new UserError(`${error.message}\n${PORT_ADVICE}`) : error;
   };
   const endpoints = link === '' ? await seeds() : [];
-  const watch = endpoints.length === 0 ? null : await Watch.begin(endpoints, seeds).catch(withPortAdvice);
+  const deployment = await deploymentAt(endpoints, options, root);
+  const watch = endpoints.length === 0 ? null : await Watch.begin(endpoints, seeds, deployment).catch(withPortAdvice);
   const api = watch && new LiveApi(watch);
   const server = new PageServer(dir, api);
   const origin =
@@ -101,6 +107,17 @@ async function liveServers(named: readonly Server[], options: LabOptions, root: 
   if (options[GIVEN].has('dir')) refuseDevelopment(null, options, root);
   const server = options[GIVEN].has('dir') ? await resolveServer(null, options, root) : await execCluster(options);
   return server === undefined ? [] : [server];
+}
+
+/** Returns the cluster of `sextet up` that has a node at the first address, in whichever directory it runs. */
+async function deploymentAt(
+  [first]: readonly Endpoint[],
+  options: LabOptions,
+  root: string,
+): Promise<Deployment | null> {
+  if (first === undefined || !isLoopback(first.address.host)) return null;
+  const dir = options[GIVEN].has('dir') ? directoryOf(options) : deploymentOn(first.address.port)?.deployment.dir;
+  return dir ? new Deployment(dir, serverCommand(root, process.env)) : null;
 }
 
 function fragmentOf(args: readonly string[]): string {

@@ -2,7 +2,7 @@
  * The HTTP API through which the lab's page observes and controls a running cluster.
  *
  *   GET  live?key=…                          streams views of the cluster as server-sent events, with an ID of the page
- *   POST live?key=…  {"page": …, "deed": …}  performs actions, one a line, encoded as in a lab link
+ *   POST live?key=…  {"page": …, "deed": …}  performs actions, one a line, encoded as in a lab link, or `heal`
  *   POST live?key=…  {"question": …}         returns the explanation of a cluster, node or slot
  *
  * A page's ID and its consoles last as long as its stream.
@@ -15,7 +15,7 @@ import type { IncomingMessage, ServerResponse } from 'node:http';
 import { UserError } from '../../tools/user-error.js';
 import type { PageSession, Watch } from '../../tools/watch/watch.js';
 import { readAction } from '../../sim/playback/link.js';
-import type { Action, Question } from '../../sim/playback/types.js';
+import type { LiveAction, Question } from '../../sim/playback/types.js';
 import { type RouteHandler, sendError } from './page-server.js';
 
 const MAX_BODY_LENGTH = 100_000;
@@ -60,8 +60,9 @@ export class LiveApi implements RouteHandler {
   private async perform(body: LiveRequest): Promise<{ answer: unknown } | { problem: string }> {
     try {
       if ('question' in body) return { answer: await this.watch.ask(body.question) };
-      const actions: Action[] = [];
-      for (const action of body.deed.split('\n').map(readAction)) {
+      const actions: LiveAction[] = [];
+      for (const text of body.deed.split('\n')) {
+        const action = text === 'heal' ? ({ kind: text } as const) : readAction(text);
         if ('wrong' in action) return { problem: action.wrong };
         actions.push(action);
       }

@@ -3,6 +3,7 @@
  * ignored.
  */
 import type { Action } from '../../sim/playback/types.js';
+import { processOf } from './controls/faults.js';
 import type { Lab } from './lab.js';
 import { BACK_MS } from './time/format.js';
 
@@ -72,12 +73,12 @@ function actIfAble(lab: Lab, action: Action): void {
 
 function killOrStart(lab: Lab): void {
   const node = lab.selectedNode;
-  if (node) actIfAble(lab, { kind: node.life === 'dead' ? 'start' : 'kill', node: node.name });
+  if (node) actIfAble(lab, { kind: processOf(node) === 'dead' ? 'start' : 'kill', node: node.name });
 }
 
 function pauseOrResume(lab: Lab): void {
   const node = lab.selectedNode;
-  if (node) actIfAble(lab, { kind: node.life === 'paused' ? 'resume' : 'pause', node: node.name });
+  if (node) actIfAble(lab, { kind: processOf(node) === 'paused' ? 'resume' : 'pause', node: node.name });
 }
 
 /** Clears the selection. Also removes the focus from any input field, which would otherwise capture all shortcuts. */

@@ -19,6 +19,7 @@ import { linkOf, readLink } from '../../sim/playback/link.js';
 import type { Lesson } from '../../sim/lessons/lesson.js';
 import { LESSONS } from '../../sim/lessons/table.js';
 import type { Backend } from '../backend.js';
+import { faultsIn } from './controls/faults.js';
 import { ExerciseSession } from './exercise/session.js';
 import { breaksIn, marksUntil, verdictsIn } from './marks.js';
 import { orderOf } from './stage/shards.js';
@@ -188,6 +189,10 @@ export class Lab {
     // An answer is checked only while time passes. A later change, such as Try again, decides for itself.
     if (this.isAsking && revision === this.revision) this.autoplay();
     return this.problem === null;
+  }
+
+  clearFaults(): Promise<boolean> {
+    return this.act(...(this.snapshot ? faultsIn(this.snapshot) : []).flatMap(({ fix }) => fix));
   }
 
   get lesson(): Lesson | undefined {

@@ -53,7 +53,8 @@ export function Page({ lab }: { lab: Lab }): JSX.Element {
                 {lab.problem}
               </section>
             )}
-            {lab.snapshot?.report ? <StatusPanel report={lab.snapshot.report} /> : <FaultList lab={lab} />}
+            <FaultList lab={lab} />
+            {lab.snapshot?.report && <StatusPanel report={lab.snapshot.report} />}
             <Selection lab={lab} />
             <Terms lab={lab} />
             <Flights lab={lab} />

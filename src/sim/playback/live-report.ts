@@ -7,6 +7,16 @@ export interface LiveReport {
   readonly problems: readonly string[];
   /** As in `sextet doctor`. */
   readonly findings: readonly LiveFinding[];
+  /** Present only for a cluster of `sextet up` on this machine. */
+  readonly deployment?: LiveDeployment;
+}
+
+export interface LiveDeployment {
+  readonly canPause: boolean;
+  /** False if the nodes are not sextet's. */
+  readonly canFaultLinks: boolean;
+  /** The faults in force that neither a link nor a process shows, in the words of `sextet fault`. */
+  readonly otherFaults: readonly string[];
 }
 
 export interface LiveHeadline {

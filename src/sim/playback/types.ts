@@ -89,6 +89,9 @@ export type Action =
 
 export type ActionKind = Action['kind'];
 
+/** `heal` ends all faults of a live cluster, including those that the lab cannot inject. No link can contain it. */
+export type LiveAction = Action | { readonly kind: 'heal' };
+
 /** An inclusive range of slots. */
 export type SlotRange = readonly [first: number, last: number];
 
@@ -133,6 +136,8 @@ export interface NodeSnapshot {
   readonly life: 'runs' | 'paused' | 'dead';
   /** Set for a live node that cannot be queried. It counts as `dead`, although it may be running. */
   readonly isUnreachable?: true;
+  /** For a live node of `sextet up`, the state of its process, whether or not the node is reachable. */
+  readonly process?: 'runs' | 'paused' | 'dead';
   /** Null while the node is down, and for a sentinel or a proxy. */
   readonly role: 'primary' | 'replica' | null;
   /** The name of this node's primary, or null if this node is not a replica. */

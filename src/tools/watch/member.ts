@@ -83,6 +83,11 @@ export class Member {
 
   close(): void {
     this.isClosed = true;
+    this.disconnect();
+  }
+
+  /** The next reading connects again. */
+  disconnect(): void {
     this.keyEvents.unsubscribe();
     this.contact?.connection?.close();
   }

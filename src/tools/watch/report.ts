@@ -14,7 +14,7 @@ export class Reporter {
   private before = new Set<string>();
 
   /** While slots move, the views of the nodes always differ a little. Only a problem that stays is then reported. */
-  report(now: Observation, slots: SlotTracker): LiveReport {
+  report(now: Observation, slots: SlotTracker, faults: readonly string[] = []): LiveReport {
     const servers = now.nodes.map(({ server }) => server);
     const found = diagnose(servers, [], FAILURE_RULES);
     const { before } = this;
@@ -22,9 +22,11 @@ export class Reporter {
     this.before = new Set([...now.problems, ...found.map(({ what }) => what)]);
     const problems = now.problems.filter(stays);
     const findings = found.filter(({ what }) => stays(what));
-    const headline = headlineOf(now, slots, problems, findings);
+    const headline = headlineOf(now, slots, problems, findings, faults);
     const advice = findings.map((one) => ({ text: describeFinding(one, one.at.join(', ')), remedy: one.remedy }));
-    return { headline, state: stateOf({ nodes: now.nodes, problems }), problems, findings: advice };
+    // As in `sextet status`, a fault in force counts as a problem. The page lists the faults separately.
+    const state = stateOf({ nodes: now.nodes, problems: [...problems, ...faults] });
+    return { headline, state, problems, findings: advice };
   }
 }
 
@@ -34,6 +36,7 @@ function headlineOf(
   slots: SlotTracker,
   problems: readonly string[],
   findings: readonly Finding[],
+  faults: readonly string[],
 ): LiveHeadline {
   const unreachable = now.nodes.filter(({ line }) => line === null);
   if (unreachable.length === now.nodes.length)
@@ -43,6 +46,11 @@ function headlineOf(
   if (slots.moves.length > 0) return describeMoves(slots.moves);
   if (unreachable.length > 0)
     return say(`${subject(unreachable, 'is', 'are')} unreachable.`, 'Every slot has a reachable primary.', unreachable);
+  if (faults.length > 0)
+    return say(
+      `Every slot has a primary, but ${faults.length === 1 ? 'a fault is' : 'faults are'} in force.`,
+      `${faults.join('; ')}.`,
+    );
   const finding = findings.find(({ rank }) => rank === 'wrong');
   const problem = finding ? describeFinding(finding, some(finding.at)) : problems[0];
   if (problem) return say('Every slot has a primary, but there is a problem.', `${problem}.`);

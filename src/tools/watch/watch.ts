@@ -11,9 +11,11 @@
  */
 import type { NodeLine } from '../../client/cluster-nodes.js';
 import { describeAction } from '../../sim/playback/actions/action-runner.js';
+import { validateAction } from '../../sim/playback/bounds.js';
 import type {
   Answer,
   Action,
+  LiveAction,
   Mark,
   MarkKind,
   NodeSnapshot,
@@ -30,7 +32,9 @@ import { pause } from '../wait.js';
 import { answerOf } from './answer.js';
 import { runWithRedirects, shutDownNode } from './commands.js';
 import { NodeConsole } from './console.js';
+import type { Deployment } from './deployment.js';
 import { EventTeller } from './events.js';
+import { isLinkChange } from './link-changes.js';
 import type { Member } from './member.js';
 import { Reporter } from './report.js';
 import { redactLine, withoutPassword } from './secrets.js';
@@ -52,7 +56,7 @@ export interface PageSession {
    * Performs the actions in order. Resolves to false if one is refused, and publishes the reason as a mark, as the
    * simulator does. It does not wait for the reply to a command, which arrives as a mark too.
    */
-  act(actions: readonly Action[]): Promise<boolean>;
+  act(actions: readonly LiveAction[]): Promise<boolean>;
   /** Ends the updates, and closes the connections of the page's consoles. */
   close(): void;
 }
@@ -80,16 +84,24 @@ export class Watch {
   private constructor(
     private readonly surveyor: Surveyor,
     private observation: Observation,
+    private readonly deployment: Deployment | null,
   ) {
     this.picture = this.pictureOf(observation);
     this.initialNodes = this.picture.nodes;
     this.events.tell(observation, this.slots);
   }
 
-  /** Creates a `Watch` and surveys the cluster once. Rejects if none of the endpoints is an accessible cluster node. */
-  static async begin(endpoints: readonly Endpoint[], seeds: Seeds = async () => endpoints): Promise<Watch> {
+  /**
+   * Creates a `Watch` and surveys the cluster once. Rejects if none of the endpoints is an accessible cluster node.
+   * With `deployment`, the page can also see and inject faults.
+   */
+  static async begin(
+    endpoints: readonly Endpoint[],
+    seeds: Seeds = async () => endpoints,
+    deployment: Deployment | null = null,
+  ): Promise<Watch> {
     const surveyor = await Surveyor.begin(endpoints, seeds);
-    return new Watch(surveyor, await surveyor.observe());
+    return new Watch(surveyor, await surveyor.observe(), deployment);
   }
 
   /** Calls `listener` with a current view and all marks so far, and then with every update. */
@@ -118,7 +130,9 @@ export class Watch {
     while (this.pages.size > 0) {
       this.observation = await this.surveyor.observe();
       this.picture = this.pictureOf(this.observation);
-      this.publish(...this.events.tell(this.observation, this.slots), ...this.keyEvents());
+      const { atMs } = this.observation;
+      const faults = (this.deployment?.takeNews() ?? []).map((text) => ({ ...this.mark('turn', null, text), atMs }));
+      this.publish(...faults, ...this.events.tell(this.observation, this.slots), ...this.keyEvents());
       await pause(POLL_MS);
     }
     for (const { keyEvents } of this.surveyor.members.values()) keyEvents.unsubscribe();
@@ -130,7 +144,19 @@ export class Watch {
     if (!isContinuous) this.slots = new SlotTracker();
     this.slots.update(observation);
     const nodes = observation.nodes.map((node) => snapshotOf(node, this.slots.ranges.get(node.id) ?? [], nameOf));
-    return { atMs, nodes, clients: [], flights: [], ways: [], report: this.reporter.report(observation, this.slots) };
+    const faults = this.deployment?.faultsOf(observation.nodes);
+    const report = this.reporter.report(observation, this.slots, faults?.lines);
+    const picture = { atMs, nodes, clients: [], flights: [], ways: [], report };
+    if (!faults) return picture;
+    // That fault spares the open connections of sextet's tools. The page must show what a new connection meets.
+    for (const { id, name, line } of observation.nodes)
+      if (line !== null && faults.unreachable.includes(name)) this.surveyor.members.get(id)?.disconnect();
+    return {
+      ...picture,
+      nodes: nodes.map((node) => ({ ...node, ...faults.processes.get(node.id) })),
+      ways: faults.ways,
+      report: { ...report, deployment: faults.deployment },
+    };
   }
 
   private keyEvents(): Mark[] {
@@ -164,23 +190,36 @@ export class Watch {
 
   // ── actions and questions ─────────────────────────────────────────────────
 
-  private async act(page: Page, actions: readonly Action[]): Promise<boolean> {
+  private async act(page: Page, actions: readonly LiveAction[]): Promise<boolean> {
+    // The two directions of a partition must begin together.
+    const links = actions.filter(isLinkChange);
+    if (links.length > 0 && !(await this.attempt(links, () => this.local().changeLinks(links)))) return false;
     for (const action of actions) {
-      if ('line' in action) {
-        void this.enter(page, action);
-        continue;
-      }
-      const who = 'node' in action ? action.node : null;
-      this.publish(this.mark('deed', who, describeAction(action)));
-      try {
-        await this.perform(action);
-      } catch (error) {
-        if (!(error instanceof UserError)) throw error;
-        this.publish(this.mark('refusal', who, error.message));
-        return false;
-      }
+      if ('line' in action) void this.enter(page, action);
+      else if (!isLinkChange(action) && !(await this.attempt([action], () => this.perform(action)))) return false;
     }
     return true;
+  }
+
+  private async attempt(actions: readonly LiveAction[], perform: () => Promise<void>): Promise<boolean> {
+    const who = actions.find((action) => 'node' in action)?.node ?? null;
+    const texts = actions.map((action) => (action.kind === 'heal' ? 'all faults are ended' : describeAction(action)));
+    this.publish(...texts.map((text) => this.mark('deed', who, text)));
+    try {
+      const problem = actions.map((action) => (action.kind === 'heal' ? null : validateAction(action))).find(Boolean);
+      if (problem) throw new UserError(problem);
+      await perform();
+      return true;
+    } catch (error) {
+      if (!(error instanceof UserError)) throw error;
+      this.publish(this.mark('refusal', who, error.message));
+      return false;
+    }
+  }
+
+  private local(): Deployment {
+    if (this.deployment === null) throw new UserError('this action needs a cluster of "sextet up" on this machine');
+    return this.deployment;
   }
 
   /** Whatever happens to the command, the node's console gets an answer. */
@@ -199,10 +238,17 @@ export class Watch {
     }
   }
 
-  private async perform(action: Action): Promise<void> {
+  private async perform(action: LiveAction): Promise<void> {
     switch (action.kind) {
       case 'kill':
+        if (this.deployment?.has(action.node)) return this.deployment.control('kill', action.node);
         return shutDownNode(this.member(action.node).endpoint);
+      case 'start':
+      case 'pause':
+      case 'resume':
+        return this.local().control(action.kind, action.node);
+      case 'heal':
+        return this.local().heal();
       case 'failover':
         // For a primary, `promote` would choose a replica, which the user has not confirmed.
         if ((await this.ownLineOf(action.node))?.role !== 'replica')

@@ -119,6 +119,15 @@ describe('the lab connected to a running cluster', () => {
     expect(received.join()).not.toMatch(new RegExp(`${PASSWORD}|new-one`));
   });
 
+  test('a cluster that is not one of `sextet up` offers no faults, and refuses them', async () => {
+    const { playback, close } = await browse();
+    const [one, two] = ports;
+    expect(playback.capabilities.actions).toEqual(['kill', 'failover', 'move', 'type', 'visit']);
+    expect(await playback.perform([{ kind: 'cut', from: [one], to: [two] }])).toBe(false);
+    expect(await playback.perform([{ kind: 'heal' }])).toBe(false);
+    close();
+  });
+
   test('questions about slots and nodes are answered even if the server does not support CLUSTER EXPLAIN', async () => {
     const { playback, close } = await browse();
     const [node, other] = ports;

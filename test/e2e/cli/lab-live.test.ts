@@ -1,7 +1,8 @@
 /** The steps of the live page's browser test, with the page's own text functions in place of a browser. */
-import { afterAll, beforeAll, describe, onTestFinished, test } from 'vitest';
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { merged, sentenceOf } from '../../../src/lab/page/inspect/sentence.js';
 import { clockText } from '../../../src/lab/page/live/clock.js';
+import { faultsIn, partitionOf } from '../../../src/lab/page/controls/faults.js';
 import { badgesOf } from '../../../src/lab/page/stage/badges.js';
 import { roleOf } from '../../../src/lab/page/stage/node-text.js';
 import { slotCount } from '../../../src/lab/page/stage/owners.js';
@@ -56,6 +57,28 @@ describe.skipIf(isWindows)('the live page agrees with status', () => {
     return story.create();
   });
   afterAll(() => story.end());
+
+  test('about a partition, which the page or a terminal can make, and the page can heal', async () => {
+    const { playback, close } = await openLive((await story.startLab()).replace('#live=', 'live?key='), () => true);
+    onTestFinished(close);
+    const { nodes } = await story.status();
+    const { name, port } = nodes.find(({ role }) => role === 'replica')!;
+    const others = nodes.flatMap((node) => (node.port === port ? [] : String(node.port)));
+    const shown = async () => faultsIn((await playback.view()).picture);
+    const inForce = async () => JSON.parse(await story.sextet('fault', '--json'));
+    const cuts = [
+      () => playback.perform(partitionOf([String(port)], others)),
+      () => story.sextet('fault', 'partition', name),
+    ];
+    for (const cut of cuts) {
+      await cut();
+      expect(await inForce()).toEqual([expect.stringContaining(`partition: ${name} |`)]);
+      await expect.poll(shown).toMatchObject([{ label: expect.stringContaining(`${port} is cut off from`) }]);
+      await playback.perform((await shown())[0]!.fix);
+      await expect.poll(shown).toEqual([]);
+      expect(await inForce()).toEqual([]);
+    }
+  });
 
   test.for([
     ['in a failover, and names the nodes that the logs name', failover],

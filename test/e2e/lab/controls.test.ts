@@ -59,6 +59,14 @@ inBrowser('the controls of the simulated lab', (lab) => {
     await page.locator('dialog').waitFor({ state: 'detached' });
   });
 
+  test('the keyboard partitions the network', async () => {
+    const page = await lab().open();
+    await page.getByText('Partition the network').press('Enter');
+    for (const name of ['7001', '7004']) await page.getByRole('checkbox', { name }).press('Space');
+    await button(page, 'Cut these off').press('Enter');
+    await page.getByText('7001, 7004 are cut off from 7002, 7003, 7005, 7006').waitFor();
+  });
+
   test('the console of a killed node replies', async () => {
     const page = await lab().open();
     await press(page, '1', 'k');

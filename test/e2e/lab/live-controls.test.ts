@@ -1,7 +1,7 @@
 /** A user acts on a cluster of `sextet up` from the live page in a browser. */
-import type { Page, Route } from 'playwright-core';
+import type { Locator, Page, Route } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, expect, test } from 'vitest';
-import { button, inBrowser, node } from './gestures.js';
+import { button, inBrowser, node, press } from './gestures.js';
 import { Story } from './live-story.js';
 
 const PASSWORD = 'open-sesame';
@@ -13,6 +13,26 @@ async function enter(page: Page, line: string): Promise<string> {
   await page.getByLabel(/^Command for/).fill(line);
   await page.keyboard.press('Enter');
   return replies.nth(count).innerText();
+}
+
+/** Drags a line across the links from a node to its two neighbours on the ring, and so across all of its links. */
+async function dragAround(page: Page, target: Locator): Promise<void> {
+  const centreOf = async (locator: Locator) => {
+    const { x, y, width, height } = (await locator.boundingBox())!;
+    return { x: x + width / 2, y: y + height / 2 };
+  };
+  const own = await centreOf(target);
+  const all = await Promise.all((await page.locator('button.node').all()).map(centreOf));
+  const [x, y] = (['x', 'y'] as const).map((axis) => all.reduce((sum, one) => sum + one[axis], 0) / all.length);
+  const ring = all.sort((a, b) => Math.atan2(a.y - y, a.x - x) - Math.atan2(b.y - y, b.x - x));
+  const at = ring.findIndex((one) => one.x === own.x && one.y === own.y);
+  const [left, right] = [ring.at(at - 1)!, ring[(at + 1) % ring.length]!];
+  const beyond = (near: typeof own, far: typeof own) =>
+    page.mouse.move((own.x + near.x) / 2 + (near.x - far.x) / 10, (own.y + near.y) / 2 + (near.y - far.y) / 10);
+  await beyond(left, right);
+  await page.mouse.down();
+  await beyond(right, left);
+  await page.mouse.up();
 }
 
 inBrowser('the controls of the live page', (lab) => {
@@ -71,6 +91,62 @@ inBrowser('the controls of the live page', (lab) => {
     await page.getByLabel(/^Command for/).fill('GET yours');
     await page.keyboard.press('Enter');
     await expect.poll(() => page.getByLabel(/^Command for/).inputValue()).toBe('GET yours');
+  });
+
+  const faults = async (): Promise<string[]> => JSON.parse(await story.sextet('fault', '--json'));
+  const listed = (page: Page): Locator => page.locator('.troubles');
+
+  test('a drag partitions the processes, and Restore heals them', async () => {
+    const { name, port } = await ownerOfSlotZero();
+    const page = await open();
+    await dragAround(page, node(page, String(port)));
+    await listed(page).getByText(`${port} is cut off from`).waitFor();
+    expect(await faults()).toEqual([expect.stringContaining(`partition: ${name} |`)]);
+    await page.locator('.journal').getByText('is elected primary').waitFor();
+    await listed(page)
+      .getByRole('button', { name: /^Restore/ })
+      .click();
+    await node(page, String(port), 'replica of').waitFor();
+    expect(await faults()).toEqual([]);
+  });
+
+  test('the keyboard partitions, pauses, kills and starts processes', async () => {
+    const { name, port } = (await story.status()).nodes.find(({ role }) => role === 'replica')!;
+    const page = await open();
+    await page.getByText('Partition the network').press('Enter');
+    await page.getByRole('checkbox', { name: String(port) }).press('Space');
+    await button(page, 'Cut these off').press('Enter');
+    await expect.poll(faults).toEqual([expect.stringContaining(`partition: ${name} |`)]);
+    await node(page, String(port)).press('Enter');
+    for (const [key, label] of [
+      ['p', 'Resume'],
+      ['p', 'Pause'],
+      ['k', 'Start'],
+    ]) {
+      await press(page, key);
+      await button(page, label).waitFor();
+    }
+    await button(page, 'Clear all faults').press('Enter');
+    await node(page, String(port), 'replica of').waitFor();
+    expect(await faults()).toEqual([]);
+  });
+
+  test('the page shows and ends the faults of a terminal', async () => {
+    const [one, two] = (await story.status()).nodes.filter(({ role }) => role === 'replica');
+    const page = await open();
+    await story.sextet('fault', 'disturb', 'GET', 'error', 'ERR <b>no', 'node', one!.name);
+    await page.getByRole('heading', { name: 'Every slot has a primary, but a fault is in force.' }).waitFor();
+    expect(await page.locator('.status h2').innerText()).toBe(`Status: ${(await story.status()).state}`);
+    await story.sextet('fault', 'cut', one!.name, two!.name);
+    await listed(page).getByText(`${one!.port} cannot send to ${two!.port}`).waitFor();
+    await listed(page).getByText(`disturb GET error "ERR <b>no": ${one!.port}`).waitFor();
+    await story.sextet('fault', 'unreachable', two!.name);
+    await node(page, String(two!.port), 'unreachable').click();
+    expect(await enter(page, 'PING')).toMatch(/^Could not connect/);
+    await button(page, 'Clear all faults').click();
+    await node(page, String(two!.port), 'replica of').waitFor();
+    await listed(page).waitFor({ state: 'detached' });
+    expect(await faults()).toEqual([]);
   });
 
   test('the page follows the cluster and takes a command while its own migration runs', async () => {

@@ -2,6 +2,7 @@
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import type { Lab } from '../lab.js';
+import { partitionOf } from './faults.js';
 
 const MAX_CLIENTS = 6;
 
@@ -29,9 +30,10 @@ function Controls({ lab }: { lab: Lab }): JSX.Element {
   return (
     <>
       <p class="muted">
-        {lab.can('cut')
-          ? 'Select a node, a link or a packet. Drag a line across the diagram to cut the links that it crosses.'
+        {lab.backend.capabilities.time
+          ? 'Select a node, a link or a packet.'
           : 'This is a live cluster. Select a node. Every action asks for confirmation first.'}
+        {lab.can('cut') && ' Drag a line across the diagram to cut the links that it crosses.'}
       </p>
       <div class="controls">
         {lab.can('add') && !lab.scenario.sentinels && (
@@ -64,6 +66,7 @@ function Controls({ lab }: { lab: Lab }): JSX.Element {
         )}
       </div>
       {lab.can('visit') && <VisitForm lab={lab} />}
+      {lab.can('cut') && <PartitionForm lab={lab} />}
       {lab.backend.capabilities.time && !lab.scenario.sentinels && (
         <p class="muted">
           <code>sextet up</code> runs a real cluster from port 7000: 7001 here is its node-1, 7002 its node-2, and so
@@ -71,6 +74,38 @@ function Controls({ lab }: { lab: Lab }): JSX.Element {
         </p>
       )}
     </>
+  );
+}
+
+/** Does what a drag across the diagram does, for users of the keyboard. */
+function PartitionForm({ lab }: { lab: Lab }): JSX.Element {
+  const [checked, setChecked] = useState<readonly string[]>([]);
+  const names = (lab.snapshot?.nodes ?? []).map(({ name }) => name).sort();
+  const side = names.filter((name) => checked.includes(name));
+  const others = names.filter((name) => !side.includes(name));
+  const submit = (event: Event): void => {
+    event.preventDefault();
+    void lab.act(...partitionOf(side, others));
+  };
+  return (
+    <details class="partition">
+      <summary>Partition the network</summary>
+      <form onSubmit={submit}>
+        {names.map((name) => (
+          <label key={name}>
+            <input
+              type="checkbox"
+              checked={side.includes(name)}
+              onChange={() => setChecked(side.includes(name) ? side.filter((one) => one !== name) : [...side, name])}
+            />{' '}
+            {name}
+          </label>
+        ))}
+        <button type="submit" disabled={side.length === 0 || others.length === 0}>
+          Cut these off
+        </button>
+      </form>
+    </details>
   );
 }
 

@@ -4,8 +4,11 @@ import type { Lab } from '../lab.js';
 import { type Fault, faultsIn } from './faults.js';
 
 export function FaultList({ lab }: { lab: Lab }): JSX.Element | null {
-  const faults = lab.snapshot ? faultsIn(lab.snapshot) : [];
-  if (faults.length === 0) return null;
+  const { snapshot } = lab;
+  if (snapshot === null || (snapshot.report && !snapshot.report.deployment)) return null;
+  const faults = faultsIn(snapshot);
+  const others = snapshot.report?.deployment?.otherFaults ?? [];
+  if (faults.length + others.length === 0) return null;
   return (
     <section class="troubles">
       <h2>Active faults</h2>
@@ -13,9 +16,14 @@ export function FaultList({ lab }: { lab: Lab }): JSX.Element | null {
         {faults.map((fault) => (
           <Row key={fault.label} lab={lab} fault={fault} />
         ))}
+        {others.map((label) => (
+          <li key={label}>
+            <span>{label}</span>
+          </li>
+        ))}
       </ul>
-      {faults.length > 1 && lab.backend.capabilities.time && (
-        <button type="button" onClick={() => void lab.act(...faults.flatMap(({ fix }) => fix))}>
+      {(faults.length > 1 || others.length > 0) && (
+        <button type="button" onClick={() => void lab.clearFaults()}>
           Clear all faults
         </button>
       )}

@@ -17,7 +17,14 @@ export function faultsIn({ nodes, ways }: Snapshot): Fault[] {
   return [...nodes.flatMap(ofNode), ...ofCuts(ways.filter(({ isCut }) => isCut)), ...ways.flatMap(ofLink)];
 }
 
-function ofNode({ name: node, life, diskIsFull, clockErrorMs }: NodeSnapshot): Fault[] {
+/** The state that decides between Kill and Start. An unreachable live node may still have its process. */
+export function processOf({ process, life }: NodeSnapshot): NodeSnapshot['life'] {
+  return process ?? life;
+}
+
+function ofNode(snapshot: NodeSnapshot): Fault[] {
+  const { name: node, diskIsFull, clockErrorMs } = snapshot;
+  const life = processOf(snapshot);
   const found: Fault[] = [];
   const add = (label: string, fixLabel: string, fix: Action): void => {
     found.push({ label: `${node} ${label}`, fixLabel, fix: [fix] });
@@ -92,6 +99,13 @@ function ofLink({ from, to, delayMs, lossShare }: LinkFault): Fault[] {
 /** Returns the actions that end every fault of one direction of a link. */
 export function fixesOf(way: LinkFault): Action[] {
   return [...ofCuts(way.isCut ? [way] : []), ...ofLink(way)].flatMap(({ fix }) => fix);
+}
+
+export function partitionOf(side: readonly string[], others: readonly string[]): Action[] {
+  return [
+    { kind: 'cut', from: side, to: others },
+    { kind: 'cut', from: others, to: side },
+  ];
 }
 
 export function listed(names: readonly string[]): string {

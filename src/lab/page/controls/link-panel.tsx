@@ -35,6 +35,8 @@ export function LinkPanel({ lab, from, to }: { lab: Lab; from: string; to: strin
         {label}
       </button>
     ) : null;
+  // The slow link of a live cluster has one delay for both directions.
+  const delaysMs = lab.backend.capabilities.time || direction === 'both' ? DELAYS_MS : [];
   const faults = (lab.snapshot?.ways ?? []).filter((way) => ways.some(([a, b]) => way.from === a && way.to === b));
   const restore = (): void => {
     if (faults.length > 0) void lab.act(...faults.flatMap(fixesOf));
@@ -57,7 +59,7 @@ export function LinkPanel({ lab, from, to }: { lab: Lab; from: string; to: strin
         </button>
       </div>
       <div class="controls">
-        {DELAYS_MS.map((ms) =>
+        {delaysMs.map((ms) =>
           actionButton(`Delay up to ${ms / 1000} s`, ([a, b]) => ({ kind: 'delay', from: a, to: b, ms })),
         )}
       </div>

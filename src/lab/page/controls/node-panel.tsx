@@ -9,6 +9,7 @@ import { Why } from '../inspect/why.js';
 import { roleOf } from '../stage/node-text.js';
 import { slotCount } from '../stage/owners.js';
 import { Console } from './console.js';
+import { partitionOf, processOf } from './faults.js';
 import { FailoverForm, LinkForm, MoveForm } from './node-forms.js';
 
 export function NodePanel({ lab, name }: { lab: Lab; name: string }): JSX.Element | null {
@@ -26,7 +27,7 @@ export function NodePanel({ lab, name }: { lab: Lab; name: string }): JSX.Elemen
 
 function NodeControls({ lab, node }: { lab: Lab; node: NodeSnapshot }): JSX.Element {
   const others = (lab.snapshot?.nodes ?? []).map(({ name }) => name).filter((name) => name !== node.name);
-  const { name, life } = node;
+  const [name, life] = [node.name, processOf(node)];
   const isAlive = life !== 'dead';
   const actionButton = (label: string, ...actions: Action[]): JSX.Element | null =>
     lab.can(actions[0]!.kind) ? (
@@ -42,7 +43,7 @@ function NodeControls({ lab, node }: { lab: Lab; node: NodeSnapshot }): JSX.Elem
           : actionButton('Start', { kind: 'start', node: name })}
         {life === 'runs' && actionButton('Pause', { kind: 'pause', node: name })}
         {life === 'paused' && actionButton('Resume', { kind: 'resume', node: name })}
-        {actionButton('Isolate', { kind: 'cut', from: [name], to: others }, { kind: 'cut', from: others, to: [name] })}
+        {actionButton('Isolate', ...partitionOf([name], others))}
         {isAlive && actionButton('Clock + 1 min', { kind: 'clock', node: name, byMs: 60_000 })}
         {isAlive && !node.diskIsFull && actionButton('Fill disk', { kind: 'disk', node: name, isFull: true })}
       </div>

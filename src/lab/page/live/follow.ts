@@ -1,5 +1,5 @@
 /** Connects the page to a live cluster. */
-import type { Action } from '../../../sim/playback/types.js';
+import type { LiveAction } from '../../../sim/playback/types.js';
 import type { LiveBackend } from '../../live-backend.js';
 import { DEFAULT_SCENARIO, Lab } from '../lab.js';
 
@@ -9,7 +9,7 @@ class LiveLab extends Lab {
   }
 
   /** A real cluster goes on during an action, so neither the picture nor the next action waits for it. */
-  override async act(...actions: readonly Action[]): Promise<boolean> {
+  override async act(...actions: readonly LiveAction[]): Promise<boolean> {
     this.problem = null;
     try {
       return await this.live.perform(actions);
@@ -17,6 +17,11 @@ class LiveLab extends Lab {
       this.fail(error);
       return false;
     }
+  }
+
+  override clearFaults(): Promise<boolean> {
+    const stopped = this.snapshot?.nodes.filter(({ process }) => process === 'dead') ?? [];
+    return this.act({ kind: 'heal' }, ...stopped.map(({ name }): LiveAction => ({ kind: 'start', node: name })));
   }
 }
 
