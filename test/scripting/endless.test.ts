@@ -75,7 +75,7 @@ describe('a long-running script makes other clients get BUSY', () => {
 const HEAVY: [string, string][] = [
   ['concatenation',           's = s .. i'],
   ['string.rep',              "local r = ('x'):rep(2e5)"],
-  ['string comparison',       'local r = s < s'],
+  ['string comparison',       'for k = 1, 8 do local r = s < s end'],
   ['tonumber',                'tonumber(s)'],
   ['tonumber with a base',    'tonumber(s, 16)'],
   ['a plain search',          "for k = 1, 8 do s:find('x', 1, true) end"],

@@ -36,6 +36,7 @@ import {
   checkNumber,
   checkType,
   compareMemory,
+  compareStrings,
   copyMemory,
   findByte,
   getField,
@@ -62,6 +63,7 @@ import {
   LUAD_PRECALL,
   LUAL_CHECKNUMBER,
   LUAO_STR2D,
+  MEMCMP,
   MEMCPY,
   SPRINTF,
 } from './lua-symbols.js';
@@ -157,9 +159,10 @@ const PATCHES: ReadonlyMap<number, Patch> = new Map([
   [418, startWith(checkAssignment)], // luaH_set
   [419, startWith(checkAssignment)], // luaH_setnum
   [442, startWith(getField)], // luaV_gettable
+  [444, startWith(compareStrings)], // luaV_lessthan
   [MEMCPY, startWith(copyMemory)],
   [490, startWith(findByte)], // memchr
-  [491, startWith(compareMemory)], // memcmp
+  [MEMCMP, startWith(compareMemory)],
   [SIPRINTF, startWith(writeOther)],
   [SPRINTF, startWith(writeDouble)],
   [STRTOUL, () => assembleBody(readUnsigned())],

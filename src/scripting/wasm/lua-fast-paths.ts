@@ -10,13 +10,15 @@ import {
   NODE_KEY,
   NODE_NEXT,
   STATE_TOP,
+  STRING_DATA,
   STRING_HASH,
+  STRING_LENGTH,
   TABLE_NODES,
   TABLE_NODES_LOG,
   BUFFER_END,
 } from './lua-layout.js';
 import { advance, argument, byteField, copyValue, field, plus, typeOf } from './lua-macros.js';
-import { FREE_LISTS, L_ALLOC, MEMCPY, REALLOC } from './lua-symbols.js';
+import { FREE_LISTS, L_ALLOC, MEMCMP, MEMCPY, REALLOC } from './lua-symbols.js';
 
 /** Blocks up to this size are kept for reuse, in one free list per multiple of 8 bytes. */
 const SMALL_BYTES = 512;
@@ -134,6 +136,16 @@ export const compareMemory = (): string => `
     (if (i64.eq (i64.load $a) (i64.load $b)) (then
       ${advance('$a', WORD_BYTES)} ${advance('$b', WORD_BYTES)} ${advance('$length', -WORD_BYTES)}
       (br $word))))))`;
+
+/** luaV_lessthan, for two strings. Lua calls strcoll and strlen, which in the C locale gives the order of the bytes. */
+export const compareStrings = (): string => `
+  (param $state i32) (param $a i32) (param $b i32) (local $aLength i32) (local $bLength i32) (local $order i32)
+  (if (i32.and (i32.eq ${typeOf('$a')} ${TYPE.STRING}) (i32.eq ${typeOf('$b')} ${TYPE.STRING})) (then
+    (local.set $aLength ${field(STRING_LENGTH, '(local.tee $a (i32.load $a))')})
+    (local.set $bLength ${field(STRING_LENGTH, '(local.tee $b (i32.load $b))')})
+    (local.set $order (call ${MEMCMP} ${plus('$a', STRING_DATA)} ${plus('$b', STRING_DATA)}
+      (select $aLength $bLength (i32.lt_u $aLength $bLength))))
+    (return (select (i32.lt_s $order 0) (i32.lt_u $aLength $bLength) $order))))`;
 
 const EACH_BYTE = 0x0101_0101_0101_0101n;
 

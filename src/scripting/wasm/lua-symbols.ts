@@ -32,6 +32,7 @@ export const LUAD_PRECALL = 236;
 export const LUAO_STR2D = 347;
 export const LUAH_SETSTR = 420;
 export const MEMCPY = 460;
+export const MEMCMP = 491;
 export const SPRINTF = 498;
 export const STRLEN = 507;
 export const REALLOC = 540;
