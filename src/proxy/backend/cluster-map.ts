@@ -65,8 +65,7 @@ export class ClusterMap {
     }
     if (owners.some((owner, slot) => owner !== this.owners[slot])) this.version++;
     this.owners = owners;
-    const layout = Buffer.from(JSON.stringify(this.primaries.map(({ description: { id, slots } }) => [id, slots])));
-    this.checksum = crc16(layout, 0, layout.length);
+    this.checksum = checksumOf(this.primaries.map(({ description }) => description));
     return this.primaries.filter((node) => !known.has(node));
   }
 
@@ -97,4 +96,9 @@ export class ClusterMap {
     if (chosen !== this.any) this.version++;
     return (this.any = chosen);
   }
+}
+
+export function checksumOf(primaries: readonly { readonly id: string; readonly slots: unknown }[]): number {
+  const layout = Buffer.from(JSON.stringify(primaries.map(({ id, slots }) => [id, slots])));
+  return crc16(layout, 0, layout.length);
 }

@@ -8,7 +8,8 @@ import type { ProxyClient } from '../clients/client.js';
 import { askWorkers, callAll, type Handler, replyOf, send, type Task } from '../clients/task.js';
 import { array, bulk, decode, integer, isError, textOf, verbatim } from '../frames.js';
 import type { ClusterProxy } from '../proxy.js';
-import { combine, sendToNodes, workingNodes } from './fan-out.js';
+import { combine } from '../routing/combine.js';
+import { sendToNodes, workingNodes } from './fan-out.js';
 
 type Fields = Record<string, string | number>;
 type Statistics = ReturnType<typeof statisticsOf>;

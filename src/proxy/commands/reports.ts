@@ -5,7 +5,8 @@ import type { Handler, Task } from '../clients/task.js';
 import { array, bytesOf, decode, elementsOf, type Frame, integer, isError, joinElements } from '../frames.js';
 import { listOf, map, textOf } from '../frames.js';
 import { HEAP_FULL, hasHeapToDecode } from '../memory.js';
-import { combine, sendToNodes, workingNodes } from './fan-out.js';
+import { combine } from '../routing/combine.js';
+import { sendToNodes, workingNodes } from './fan-out.js';
 
 const DEFAULT_COUNT = 10;
 

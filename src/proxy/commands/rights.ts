@@ -2,8 +2,9 @@
 import type { ProxyClient } from '../clients/client.js';
 import { askWorkers, type Task, waitFor } from '../clients/task.js';
 import { bytesOf, decode, error, fieldsOf, isError, textOf } from '../frames.js';
+import { combine } from '../routing/combine.js';
 import { exceptFor } from './client.js';
-import { combine, sendToNodes, workingNodes } from './fan-out.js';
+import { sendToNodes, workingNodes } from './fan-out.js';
 
 /** The directives that `enable-protected-configs` covers in any profile. */
 const PROTECTED = ['dir', 'dbfilename', 'lua-enable-insecure-api', 'lua-enable-deprecated-api'];

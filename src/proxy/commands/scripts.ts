@@ -13,7 +13,8 @@ import type { ClusterProxy } from '../proxy.js';
 import type { CommandSpec } from '../routing/catalog.js';
 import { type KeyspaceUse, useOfScript } from '../routing/lua-source.js';
 import { LARGE_REQUEST_BYTES } from '../routing/route.js';
-import { combine, onAnyPrimary, sendToNodes } from './fan-out.js';
+import { combine } from '../routing/combine.js';
+import { onAnyPrimary, sendToNodes } from './fan-out.js';
 
 /** Like Redis 7.4, the proxy keeps only the latest scripts of EVAL, because some programs generate them. */
 const MAX_EVAL_SCRIPTS = 500;

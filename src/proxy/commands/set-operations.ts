@@ -39,32 +39,60 @@ const min = (total: number, score: number): number => (score < total ? score : t
 const max = (total: number, score: number): number => (score > total ? score : total);
 const AGGREGATES = new Map(Object.entries({ sum, min, max }));
 
+/** What the computation needs from the proxy, or from `sextet cli`. */
+export interface SetContext {
+  readonly profile: Profile;
+  readonly resp: number;
+  random(): number;
+  canAllocate(bytes: number): boolean;
+  hasHeap(bytes: number): boolean;
+}
+
+export interface SetPlan {
+  readonly reads: readonly { readonly command: string[]; readonly slot: number }[];
+  /** Computes the result from the replies to `reads`. */
+  finish(replies: readonly Buffer[]): Frame;
+}
+
 export function* setOperation(client: ProxyClient, args: readonly string[]): Task {
   const { host, profile } = client.proxy;
+  const { reads, finish } = planSetOperation(args, {
+    profile,
+    resp: client.resp,
+    random: () => host.random(),
+    canAllocate: (bytes) => canAllocate(host, bytes),
+    hasHeap: (bytes) => hasHeap(host, bytes),
+  });
+  const requests = reads.map((read) => ({ ...read, isRepeatable: true }));
+  return finish(requests.length === 0 ? [] : yield* sendAll(client, requests));
+}
+
+export function planSetOperation(args: readonly string[], context: SetContext): SetPlan {
   const name = args[0].toLowerCase();
   const [isSorted, kind] = [name[0] === 'z', name.slice(1)];
   const hasCount = isSorted || kind === 'intercard';
   const keys = hasCount ? args.slice(2, 2 + Number(args[1])) : args.slice(1);
   const defaults = { weights: [], aggregate: sum, isCount: false, withScores: false, limit: 0 };
   const operation: Operation = { kind, isSorted, keys, ...defaults };
-  const invalid = parseOptions(operation, hasCount ? args.slice(2 + keys.length) : [], profile);
-  if (invalid !== null && !isSorted) return invalid;
+  const invalid = parseOptions(operation, hasCount ? args.slice(2 + keys.length) : [], context.profile);
+  if (invalid !== null && !isSorted) return { reads: [], finish: () => invalid };
   // With one key, an operation returns the key's members, and needs the same permission as the client's command.
   const reader = kind === 'intercard' ? `${name[0]}inter` : name;
-  const requests = keys.map((key) => ({
+  const reads = keys.map((key) => ({
     command: isSorted ? [reader, '1', key, 'WITHSCORES'] : [reader, key],
     slot: slotOfKey(key),
-    isRepeatable: true,
   }));
-  const replies = yield* sendAll(client, requests);
   // The sorted-set operations check the types of their keys before their options.
-  const failed = replies.find(isError) ?? invalid;
-  if (failed !== null) return failed;
-  const sizes = replies.map((reply) => countOf(reply) / (isSorted && client.resp === 2 ? 2 : 1));
+  return { reads, finish: (replies) => replies.find(isError) ?? invalid ?? compute(operation, replies, context) };
+}
+
+function compute(operation: Operation, replies: readonly Buffer[], context: SetContext): Frame {
+  const { kind, isSorted, keys } = operation;
+  const sizes = replies.map((reply) => countOf(reply) / (isSorted && context.resp === 2 ? 2 : 1));
   const [members, length] = [sizes.reduce((a, b) => a + b), replies.reduce((total, it) => total + it.length, 0)];
-  if (!canAllocate(host, members * MEMBER_BYTES + 3 * length)) return error(ERRORS.INTERNAL_ERROR);
+  if (!context.canAllocate(members * MEMBER_BYTES + 3 * length)) return error(ERRORS.INTERNAL_ERROR);
   const bytes = Buffer.concat(replies);
-  const table = new MemberTable(bytes, members, Math.floor(host.random() * 2 ** 31));
+  const table = new MemberTable(bytes, members, Math.floor(context.random() * 2 ** 31));
   let end = 0;
   const inputs = replies.map((reply, i) => ({
     range: [end, (end += reply.length)] as const,
@@ -80,8 +108,8 @@ export function* setOperation(client: ProxyClient, args: readonly string[]): Tas
     });
   const result = table.select(kind === 'union' ? null : kind === 'diff' ? 1 : keys.length);
   if (kind === 'intercard') return integer(Math.min(operation.limit || result.length, result.length));
-  if (isSorted && !hasHeap(host, result.length * SORT_HEAP_BYTES)) return HEAP_FULL;
-  return encode(client, operation, bytes, table, isSorted ? result.sort(table.compare) : result);
+  if (isSorted && !context.hasHeap(result.length * SORT_HEAP_BYTES)) return HEAP_FULL;
+  return encode(context, operation, bytes, table, isSorted ? result.sort(table.compare) : result);
 }
 
 /** Returns null, or an error reply. */
@@ -124,7 +152,7 @@ function addScore(
 }
 
 function encode(
-  { resp, proxy }: ProxyClient,
+  { resp, profile }: SetContext,
   { isSorted, withScores }: Operation,
   bytes: Buffer,
   { offsets, lengths, scores }: MemberTable,
@@ -137,7 +165,7 @@ function encode(
     output.appendFrame(`${withScores && resp === 3 ? '*2\r\n' : ''}$${lengths[member]}\r\n`);
     output.append(bytes, view, offsets[member], lengths[member] + 2);
     if (!withScores) continue;
-    const score = formatDouble(scores[member], proxy.profile);
+    const score = formatDouble(scores[member], profile);
     output.appendFrame(resp === 3 ? `,${score}\r\n` : bulk(score));
   }
   return output.take();

@@ -18,7 +18,7 @@ import type { ProxyClient } from '../clients/client.js';
 import { sleep, type Task, waitFor } from '../clients/task.js';
 import { bulk, decode, elementsOf, error, integer, isError, lineOf, nil, push, textOf } from '../frames.js';
 import { ARGUMENT_HEAP_BYTES } from '../memory.js';
-import { PUBSUB_SLOT, slotOfKey } from '../routing/keys.js';
+import { isKeyspaceChannel, mayMatchKeyspace, PUBSUB_SLOT, slotOfKey } from '../routing/keys.js';
 import { describeFailure, type Failure, failureOf } from '../routing/retry.js';
 
 const KINDS = ['subscribe', 'psubscribe', 'ssubscribe'] as const;
@@ -30,20 +30,10 @@ type Outcome = Buffer | Failure | null;
 const MESSAGE_KINDS = new Map<string, Kind>(
   Object.entries({ message: 'subscribe', pmessage: 'psubscribe', smessage: 'ssubscribe' } as const),
 );
-const KEYSPACE_PREFIXES = ['__keyspace@', '__keyevent@'];
 const RETRY_MS = 50;
 
 const noNames = (): Names => ({ subscribe: new Set(), psubscribe: new Set(), ssubscribe: new Set() });
 const opposite = (kind: Kind): string => kind.replace('subscribe', 'unsubscribe');
-
-export function isKeyspaceChannel(channel: string): boolean {
-  return KEYSPACE_PREFIXES.some((prefix) => channel.startsWith(prefix));
-}
-
-function mayMatchKeyspace(pattern: string): boolean {
-  const [literal] = pattern.split(/[*?[\\]/, 1);
-  return isKeyspaceChannel(literal) || KEYSPACE_PREFIXES.some((prefix) => prefix.startsWith(literal));
-}
 
 export class Subscriptions implements LinkOwner {
   readonly wanted = noNames();

@@ -9,9 +9,9 @@ import type { BackendNode } from '../backend/cluster-map.js';
 import type { ProxyClient } from '../clients/client.js';
 import { callAll, replyOf, sleep, type Task, waitFor } from '../clients/task.js';
 import { array, bytesOf, decode, error, integer, isError, lineOf, listOf, textOf } from '../frames.js';
+import { combine } from '../routing/combine.js';
 import { integerOf } from './arguments.js';
 import { afterBlocking, blockOnAll, UNBLOCKED } from './blocking.js';
-import { combine } from './fan-out.js';
 
 const POLL_MS = 10;
 

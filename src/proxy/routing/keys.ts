@@ -13,6 +13,7 @@ export const NO_SLOT = -1;
 export const CROSS_SLOT = -2;
 /** Publishers and new subscribers use the owner of this slot, so that PUBLISH can count the receivers. */
 export const PUBSUB_SLOT = 0;
+const KEYSPACE_PREFIXES = ['__keyspace@', '__keyevent@'];
 
 /** Returns the slot of all keys, NO_SLOT or CROSS_SLOT. */
 export function slotOf({ keySpecs, name, isScript }: CommandSpec, request: Request): number {
@@ -46,6 +47,16 @@ export function keysOf({ keySpecs }: CommandSpec, request: Request): string[] {
 
 export function slotOfKey(key: string): number {
   return keySlot(Buffer.from(key, 'latin1'), 0, key.length);
+}
+
+/** Unlike other messages, a keyspace notification reaches only the subscribers of its own node. */
+export function isKeyspaceChannel(channel: string): boolean {
+  return KEYSPACE_PREFIXES.some((prefix) => channel.startsWith(prefix));
+}
+
+export function mayMatchKeyspace(pattern: string): boolean {
+  const [literal] = pattern.split(/[*?[\\]/, 1);
+  return isKeyspaceChannel(literal) || KEYSPACE_PREFIXES.some((prefix) => prefix.startsWith(literal));
 }
 
 /** Returns the index at which the keys or their count begin, or `argc` if the keyword is absent. */
