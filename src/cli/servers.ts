@@ -26,7 +26,7 @@ import { LOCALHOST } from '../deploy/ports.js';
 import { deploymentOn, hasDeployment } from '../tools/running/deployments.js';
 import { discoverNodes, isRunning } from '../tools/running/discovery.js';
 import { orphansOf } from '../tools/running/orphans.js';
-import { PRIMARY_NAME, sentinelsOf } from '../tools/sentinel/local.js';
+import { PRIMARY_NAME, sentinelsOf, serversOf } from '../tools/sentinel/local.js';
 import { counted, UserError } from '../tools/user-error.js';
 import { currentShell, formatCommand, program } from './cluster/shell-command.js';
 import { DEFAULT_DIR } from './common-options.js';
@@ -41,7 +41,7 @@ import {
 } from './endpoints.js';
 import { FILE_NAME } from './deployment/file.js';
 import { foldersFrom, isRepository, projectOf } from './deployment/project.js';
-import { onlyDirectoryOf, selectionOf } from './deployment/selection.js';
+import { type Deployment, onlyDirectoryOf, selectionOf } from './deployment/selection.js';
 import { straysOf } from './deployment/strays.js';
 import { GIVEN, UsageError } from './subcommand.js';
 import type { Terminal } from './terminal.js';
@@ -76,6 +76,23 @@ export async function resolveServer(
   }
   if (dir.isDevelopment) return developmentServer(dir, options, root);
   return withFlags(await localServer(await localTarget(dir, root), root), options);
+}
+
+/** Returns what the user calls the deployment that `resolveServer` has found without an address. */
+export function nameOfDeployment(options: ServerOptions, prefersCluster: boolean): string {
+  const selection = selectionOf(options);
+  if (execServers(options).length > 0) return selection?.names[0] ?? 'exec';
+  const { path, displayPath } = directoryOf(options, prefersCluster);
+  const deployments = (selection?.deployments ?? []) as readonly Deployment<DirOptions>[];
+  return deployments.find((one) => new ClusterDirectory(one.options.dir).path === path)?.name ?? displayPath;
+}
+
+/** Returns the ports of that deployment's servers, also of stopped ones, or null if no directory lists them. */
+export function portsOfDeployment(options: ServerOptions, prefersCluster: boolean): number[] | null {
+  if (execServers(options).length > 0) return null;
+  const dir = directoryOf(options, prefersCluster);
+  const description = dir.isDevelopment ? null : dir.describe();
+  return description && serversOf(description).map(({ port }) => port);
 }
 
 /** After `down --delete`, nothing shows that a folder had servers of its own. */

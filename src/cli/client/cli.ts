@@ -1,4 +1,5 @@
 /** `sextet cli`: a client with the common options and the output of redis-cli, for users who do not have that. */
+import { formatAddress, parseServerAddress } from '../../client/address.js';
 import { DEFAULT_PORTS } from '../../deploy/defaults.js';
 import { SEXTET_VERSION } from '../../base/version.js';
 import { ConnectError, ConnectionLostError } from '../../tools/client/reply-stream.js';
@@ -7,17 +8,20 @@ import { classifyError, whyNotConnected } from '../../tools/net/access.js';
 import type { Tls } from '../../tools/tls/secure.js';
 import { LOCALHOST } from '../../deploy/ports.js';
 import { UserError } from '../../tools/user-error.js';
+import { selecting, selectionOf } from '../deployment/selection.js';
 import { credentialsOf, isAddress, namedServer, parseServer } from '../endpoints.js';
-import { endpointOf, resolveServer } from '../servers.js';
-import { GIVEN, type ParsedOptions, type Subcommand } from '../subcommand.js';
+import { endpointOf, nameOfDeployment, portsOfDeployment, resolveServer } from '../servers.js';
+import { GIVEN, type ParsedOptions, type Subcommand, UsageError } from '../subcommand.js';
 import type { Terminal } from '../terminal.js';
 import { restoreBytes } from './argument-bytes.js';
 import { runClusterCommand } from './cluster/commands.js';
 import { commandOf, runMode } from './modes.js';
-import { ALIASES, type CliOptions, ENDS_ADDRESS, OPTIONS, REPLACEMENTS } from './options.js';
+import { ALIASES, type CliOptions, ENDS_ADDRESS, MAX_SECONDS, OPTIONS, REPLACEMENTS } from './options.js';
 import { isClientShim, programOf } from './program.js';
 import { completeOptions, type Destination, runnerOptionsOf } from './settings.js';
 import { translateArguments } from './shim-arguments.js';
+import { openDeployment } from './whole/deployment-client.js';
+import type { Target } from './whole/nodes.js';
 
 export const cliCommand: Subcommand<typeof OPTIONS> = {
   name: 'cli',
@@ -64,22 +68,48 @@ async function destinationOf(options: CliOptions, root: string): Promise<Destina
     hasPasswordInUrl: settings.password !== options.password,
   };
   if (socket !== null)
-    return {
-      ...common,
-      address: { path: socket },
-      credentials: credentialsOf(settings),
-      followsRedirects,
-      isAnyNode: false,
-    };
+    return { ...common, address: { path: socket }, credentials: credentialsOf(settings), followsRedirects };
   const defaultAddress = { host: LOCALHOST, port: DEFAULT_PORTS.standalone };
   const preferences = { defaultAddress, prefersCluster: followsRedirects };
   // The forms of redis-cli send only the login that they are given, so a script can check that a password is required.
   const isLiteral =
     named !== null && (options.url === null || options.url.includes('://')) && !options[GIVEN].has('dir');
-  const { address, key } = await endpointOf(isLiteral ? named : await resolveServer(named, options, root, preferences));
-  // A user who has not chosen a node means the whole cluster.
-  const isAnyNode = named === null && address !== defaultAddress && !options.pipe;
-  return { ...common, address, credentials: key, followsRedirects: followsRedirects || isAnyNode, isAnyNode };
+  const resolve = () => resolveServer(named, options, root, preferences);
+  const server = isLiteral ? named : await resolve();
+  const { address, key } = await endpointOf(server);
+  const destination = { ...common, address, credentials: key, followsRedirects };
+  // A user who has not chosen a node means the whole deployment.
+  if (named !== null || address === defaultAddress) return destination;
+  const target: Target = {
+    name: nameOfDeployment(options, followsRedirects),
+    entries: server.sentinel === null ? server.addresses : [],
+    hasSentinels: server.sentinel !== null,
+    timeoutMs: (options.connectTimeoutS || MAX_SECONDS) * 1000,
+    tls: key.tls,
+    ports: () => portsOfDeployment(options, followsRedirects),
+    locate: async () => (await endpointOf(server.sentinel === null ? await resolve() : server)).address,
+  };
+  return {
+    ...destination,
+    followsRedirects: true,
+    openDeployment: (session, terminal) => openDeployment(session, target, terminal),
+  };
+}
+
+/** With --cluster, a name or --dir replaces the argument NODE. Returns null if the user has given neither. */
+async function clusterNamedIn(options: CliOptions, root: string) {
+  const { cluster, args } = options;
+  const at = cluster === 'add-node' ? 1 : 0;
+  // The parser takes only a name that precedes the other arguments.
+  const later = at > 0 ? selecting(args[at] ?? null, options) : null;
+  const isNamed = options[GIVEN].has('dir') || selectionOf(options)?.names.length;
+  const hasNode = parseServerAddress(args[at]?.split('@')[0] ?? '') ?? parseServerAddress(args.slice(at).join(':'));
+  if (options.program.isShim || cluster === 'help' || (later === null && (!isNamed || hasNode))) return null;
+  if (cluster === 'create') throw new UsageError('--cluster create needs the addresses of empty nodes');
+  const { address, key } = await endpointOf(
+    await resolveServer(null, later ?? options, root, { prefersCluster: true }),
+  );
+  return { key, args: args.toSpliced(at, later === null ? 0 : 1, formatAddress(address)) };
 }
 
 async function runCli(parsed: ParsedOptions<typeof OPTIONS>, terminal: Terminal, root: string): Promise<number> {
@@ -90,10 +120,14 @@ async function runCli(parsed: ParsedOptions<typeof OPTIONS>, terminal: Terminal,
     return 0;
   }
   const options = completeOptions(parsed);
-  const settings = await runnerOptionsOf(options, await destinationOf(options, root), terminal);
+  const cluster = options.cluster === null ? null : await clusterNamedIn(options, root);
+  const destination = { ...(await destinationOf(options, root)), ...(cluster && { credentials: cluster.key }) };
+  const settings = await runnerOptionsOf(options, destination, terminal);
   const { credentials } = settings;
-  if (options.cluster !== null)
-    return runClusterCommand(await commandOf(options), { options, program, terminal, credentials });
+  if (options.cluster !== null) {
+    const args = await commandOf({ ...options, args: cluster?.args ?? options.args });
+    return runClusterCommand(args, { options, program, terminal, credentials, isNamed: cluster !== null });
+  }
   try {
     return await runMode(options, settings, terminal);
   } catch (error) {

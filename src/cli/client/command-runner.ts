@@ -1,14 +1,20 @@
 /** Runs the commands of `sextet cli` and prints their replies. */
-import { fieldOf } from '../../client/info.js';
 import { ClientSession, commandNameOf, type SessionOptions } from '../../tools/client/client-session.js';
 import { CommandDocs } from '../../tools/client/command-docs.js';
-import { type Delimiters, formatReply, type OutputFormat } from '../../tools/client/format-reply.js';
+import {
+  type Delimiters,
+  formatByNode,
+  formatReplies,
+  formatReply,
+  type OutputFormat,
+} from '../../tools/client/format-reply.js';
 import { ConnectError, ConnectionLostError } from '../../tools/client/reply-stream.js';
+import { isSimpleRead } from '../../tools/client/simple-commands.js';
 import type { TypedReply } from '../../tools/client/typed-reply.js';
-import { labelOf } from '../../tools/net/client-host.js';
 import { UserError } from '../../tools/user-error.js';
 import { pause } from '../../tools/wait.js';
 import type { Terminal } from '../terminal.js';
+import type { DeploymentClient } from './whole/deployment-client.js';
 
 export interface RunnerOptions extends SessionOptions {
   readonly format: OutputFormat;
@@ -20,17 +26,20 @@ export interface RunnerOptions extends SessionOptions {
   /** If true, an error reply goes to stderr and ends the repetitions. */
   readonly failsOnError: boolean;
   readonly showsRedirects: boolean;
-  /** True if the user has named no node, and may expect a command to cover a whole cluster. */
-  readonly isAnyNode: boolean;
+  /** Set if the user means a whole deployment. It is a function so that the shim's bundle lacks that code. */
+  readonly openDeployment?: (session: ClientSession, terminal: Terminal) => DeploymentClient;
 }
 
 /** After these commands the server keeps sending messages. */
 const STREAMING_COMMANDS = ['monitor', 'subscribe', 'psubscribe', 'ssubscribe'];
 
-/** These commands have no key, and concern the data or settings of one node. */
-const PER_NODE_COMMAND = /^(flushall|flushdb|keys|scan|dbsize|randomkey|save|bgsave|config|script|function)$/;
-
 const RECONNECT_MS = 1000;
+
+/**
+ * Reads are sent ahead of their turn, one more after every 16 small replies. The server holds the replies of a whole
+ * batch, so a large reply starts the count again.
+ */
+const READ_AHEAD = { step: 16, max: 32, smallBytes: 16_384 };
 
 const GENERAL_HELP = `Type a command, or one of:
   help <command>        the syntax of a command
@@ -42,10 +51,15 @@ Tab completes commands and keywords.`;
 
 export class CommandRunner {
   readonly session: ClientSession;
+  /** Null if the user means one server. `session` is then the only connection. */
+  deployment: DeploymentClient | null;
   docs = new CommandDocs();
   /** With --ldb, debugs the script from its start. */
   restart: (() => Promise<boolean>) | null = null;
   private isInterrupted = false;
+  private smallReplies = 0;
+  /** The output of the running batch of reads. */
+  private held: Buffer[] | null = null;
 
   constructor(
     readonly options: RunnerOptions,
@@ -53,14 +67,38 @@ export class CommandRunner {
   ) {
     this.session = new ClientSession(options, {
       onPush: (push) => {
-        if (options.showsPushes ?? options.format === 'terminal')
-          terminal.writeBytes(formatReply(push, options.format, [], options.delimiters));
+        if (!(options.showsPushes ?? options.format === 'terminal')) return;
+        const bytes = formatReply(push, options.format, [], options.delimiters);
+        if (this.held) this.held.push(bytes);
+        else terminal.writeBytes(bytes);
       },
       onRedirect: (slot, to) => {
-        if (options.showsRedirects) terminal.print(`-> Redirected to slot [${slot}] located at ${to}`);
+        if (options.showsRedirects && this.deployment === null)
+          terminal.print(`-> Redirected to slot [${slot}] located at ${to}`);
       },
       onWarning: (text) => terminal.printError(text),
     });
+    this.deployment = options.openDeployment?.(this.session, terminal) ?? null;
+  }
+
+  get isConnected(): boolean {
+    return (this.deployment ?? this.session).isConnected;
+  }
+
+  get isInTransaction(): boolean {
+    return (this.deployment ?? this.session).isInTransaction;
+  }
+
+  /** The number of simple reads that `runReads` may get at once. */
+  get readAhead(): number {
+    const { session, deployment, options } = this;
+    const mayRedirect = deployment ? !deployment.isStandalone : options.followsRedirects;
+    if (mayRedirect || !session.isConnected || session.isDebugging || options.intervalMs > 0) return 0;
+    return Math.min(1 + Math.floor(this.smallReplies / READ_AHEAD.step), READ_AHEAD.max);
+  }
+
+  disconnect(): void {
+    (this.deployment ?? this.session).disconnect();
   }
 
   /** Runs a command `times` times, or forever if that is negative. Returns false if it failed under `failsOnError`. */
@@ -75,16 +113,44 @@ export class CommandRunner {
       for (let done = 0; done !== times && !isHelp; done++) {
         if (done > 0 && this.options.intervalMs > 0) await pause(this.options.intervalMs);
         if (this.isInterrupted || this.terminal.isStdoutClosed) break;
-        if (!(await this.runOnce(name, args))) return false;
-        if (done === 0) await this.warnIfPartial(name);
+        const left = times < 0 ? READ_AHEAD.max : times - done;
+        const count = times !== 1 && isSimpleRead(name) ? Math.min(left, this.readAhead) : 0;
+        if (!(await (count > 0 ? this.runReads(Array(count).fill(args)) : this.runOnce(name, args)))) return false;
+        done += Math.max(count - 1, 0);
       }
     } catch (error) {
       if (!(error instanceof ConnectionLostError)) throw error;
-      this.session.disconnect();
+      this.disconnect();
       if (name !== 'shutdown' && !this.isInterrupted) throw error;
     }
     if (this.isInterrupted) await this.session.connect();
     return true;
+  }
+
+  /**
+   * Pipelines simple reads. Other commands wait for each reply, because they must not run after a failure. A read that
+   * runs after one changes nothing, and its reply is not printed.
+   */
+  async runReads(commands: readonly (readonly Buffer[])[]): Promise<boolean> {
+    const { format, failsOnError, delimiters } = this.options;
+    if (this.terminal.isStdoutClosed) return true;
+    const output: Buffer[] = [];
+    let failure: TypedReply | undefined;
+    this.held = output;
+    try {
+      await this.session.callEach(commands, (reply) => {
+        if (reply.type === 'error' && failsOnError) failure ??= reply;
+        if (failure) return;
+        const bytes = formatReply(reply, format, [], delimiters);
+        this.smallReplies = bytes.length > READ_AHEAD.smallBytes ? 0 : this.smallReplies + 1;
+        output.push(bytes);
+      });
+    } finally {
+      this.held = null;
+      this.terminal.writeBytes(output.length === 1 ? (output[0] as Buffer) : Buffer.concat(output));
+    }
+    if (failure) this.terminal.printError(failure.bytes.toString());
+    return failure === undefined;
   }
 
   /** Runs an EVAL command in the Lua debugger, up to its first stop. */
@@ -111,13 +177,19 @@ export class CommandRunner {
   /** Abandons the running command by closing its connection. */
   interrupt(): void {
     this.isInterrupted = true;
-    this.session.disconnect();
+    this.disconnect();
   }
 
   private async runOnce(name: string, args: readonly Buffer[]): Promise<boolean> {
     const { session, terminal } = this;
     const { format, failsOnError, delimiters } = this.options;
-    const reply = await session.call(args);
+    const reply = await (this.deployment?.call(args) ?? session.call(args));
+    if ('byNode' in reply) {
+      if (reply.byNode.length > 0) terminal.writeBytes(formatByNode(reply.byNode, format, args, delimiters));
+      if (reply.failure !== null) throw new UserError(reply.failure);
+      return true;
+    }
+    if ('follow' in reply) return reply.follow(this);
     if (reply.type === 'error' && failsOnError) {
       terminal.printError(reply.bytes.toString());
       return false;
@@ -126,13 +198,13 @@ export class CommandRunner {
       await this.printDebuggerReply(reply);
       return true;
     }
-    const isStreaming = STREAMING_COMMANDS.includes(name) && reply.type !== 'error' && !session.isInTransaction;
+    const isStreaming = STREAMING_COMMANDS.includes(name) && reply.type !== 'error' && !this.isInTransaction;
     if (isStreaming && name !== 'monitor' && format === 'terminal')
       terminal.print('Reading messages... (press Ctrl-C to quit)');
     terminal.writeBytes(formatReply(reply, format, args, delimiters));
-    const stream = await (isStreaming ? session.connect() : null);
+    const stream = isStreaming ? await session.connect() : null;
     while (stream && !terminal.isStdoutClosed)
-      terminal.writeBytes(formatReply(await stream.next(), format, [], delimiters));
+      terminal.writeBytes(formatReplies(await stream.nextAll(), format, delimiters));
     return true;
   }
 
@@ -154,24 +226,9 @@ export class CommandRunner {
     }
   }
 
-  private async warnIfPartial(name: string): Promise<void> {
-    const { session, terminal } = this;
-    if (!this.options.isAnyNode || !PER_NODE_COMMAND.test(name) || session.isInTransaction) return;
-    const ask = async (...args: string[]): Promise<string> => (await session.call(args)).bytes.toString();
-    // A standalone server would count CLUSTER INFO in its error statistics.
-    if (fieldOf(await ask('INFO', 'cluster'), 'cluster_enabled') !== '1') return;
-    const primaries = Number(fieldOf(await ask('CLUSTER', 'INFO'), 'cluster_size'));
-    if (primaries > 1) {
-      terminal.printError(
-        `Warning: ${name.toUpperCase()} reached only ${labelOf(session.address)}, and the cluster has ${primaries} primaries. ` +
-          `Run it with the address of each; "${terminal.program} status" lists them.`,
-      );
-    }
-  }
-
   /** Asks the server for its command docs, unless they are known. This fails silently before AUTH and Redis 7. */
   async loadDocs(): Promise<void> {
-    if (this.docs.commands.length > 0 || this.session.isInTransaction || this.session.isDebugging) return;
+    if (this.docs.commands.length > 0 || this.isInTransaction || this.session.isDebugging) return;
     this.docs = new CommandDocs(await this.session.call(['COMMAND', 'DOCS']));
   }
 

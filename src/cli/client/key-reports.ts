@@ -3,11 +3,12 @@
  * services refuse. The result lines that scripts parse have redis-cli's format.
  */
 import { quote } from '../../base/quoting.js';
+import type { ReplyStream } from '../../tools/client/reply-stream.js';
 import { labelOf } from '../../tools/net/client-host.js';
 import { UserError } from '../../tools/user-error.js';
 import { pause } from '../../tools/wait.js';
 import { formatBytes } from '../byte-size.js';
-import { pagesOf, type Scan, serversOf } from './bulk.js';
+import { pagesOf, type Scan, visitServers } from './bulk.js';
 import type { CommandRunner } from './command-runner.js';
 import type { CliOptions } from './options.js';
 
@@ -36,23 +37,25 @@ const LENGTHS = new Map([
   ['stream', { command: 'XLEN',   unit: 'entries' }],
 ]);
 const PAGES_PER_PAUSE = 100;
-const PAGES_PER_PROGRESS_LINE = 10_000;
+const KEYS_PER_PROGRESS_LINE = 100_000;
 
 export async function reportKeySizes(job: Job, measure: Measure): Promise<number> {
   const totals = new TypeTotals(measure);
-  await visitKeys(job, async (names) => totals.add(await sizesOf(job, await typesOf(job, names), measure)));
+  const failure = await visitKeys(job, async (stream, names) =>
+    totals.add(await sizesOf(job, stream, await typesOf(stream, names), measure)),
+  );
   totals.print(job);
-  return 0;
+  return exitCodeOf(failure);
 }
 
 export async function reportKeyStats(job: Job): Promise<number> {
   const [memory, lengths] = [new TypeTotals('memory'), new TypeTotals('length')];
   const largest = new Ranking<SizedKey>(job.options.top);
-  await visitKeys(job, async (names) => {
-    const keys = await sizesOf(job, await typesOf(job, names), 'memory');
+  const failure = await visitKeys(job, async (stream, names) => {
+    const keys = await sizesOf(job, stream, await typesOf(stream, names), 'memory');
     largest.add(keys);
     memory.add(keys);
-    lengths.add(await sizesOf(job, keys, 'length'));
+    lengths.add(await sizesOf(job, stream, keys, 'length'));
   });
   const { terminal } = job.runner;
   terminal.print('\n# The keys that use the most memory\n');
@@ -60,54 +63,75 @@ export async function reportKeyStats(job: Job): Promise<number> {
     terminal.print(`${formatBytes(size).padStart(10)}  ${type.padEnd(9)} ${quote(name)}`);
   memory.print(job);
   lengths.print(job);
-  return 0;
+  return exitCodeOf(failure);
 }
 
 export async function reportHotKeys(job: Job): Promise<number> {
   const hottest = new Ranking<Omit<SizedKey, 'type'>>(job.options.hotkeysCount);
-  await visitKeys(job, async (names) => {
+  const failure = await visitKeys(job, async (stream, names) => {
     const counters = await askAll(
-      job,
+      stream,
       names.map((name) => ['OBJECT', 'FREQ', name]),
     );
     hottest.add(names.map((name, i) => ({ name, size: Number(counters[i]) })));
   });
   for (const { name, size } of hottest.top())
     job.runner.terminal.print(`hot key found with counter: ${size}\tkeyname: ${quote(name)}`);
+  return exitCodeOf(failure);
+}
+
+function exitCodeOf(failure: string | null): number {
+  if (failure !== null) throw new UserError(failure);
   return 0;
 }
 
-/** Ctrl-C ends the scan, and the report then covers the keys so far. */
-async function visitKeys(job: Job, visit: (names: Buffer[]) => Promise<void>): Promise<void> {
-  const { session, terminal, options } = job.runner;
+/**
+ * Ctrl-C ends the scan, and the report then covers the keys so far. Returns the result of `visitServers`.
+ *
+ * The visits of two pages overlap, so that the server and this process work at the same time. Their commands share one
+ * connection, so the pages still finish in order.
+ */
+async function visitKeys(
+  { runner, scan, options: { program } }: Job,
+  visit: (stream: ReplyStream, names: Buffer[]) => Promise<void>,
+): Promise<string | null> {
+  const { terminal, options } = runner;
+  const overlaps = options.intervalMs === 0;
   let [keyCount, pageCount, isInterrupted] = [0, 0, false];
   process.once('SIGINT', () => (isInterrupted = true));
-  for (const address of await serversOf(session, job.scan)) {
-    if (isInterrupted) break;
-    session.moveTo(address);
-    terminal.print(`# Scanning ${labelOf(address)}, which has ${await askAll(job, [['DBSIZE']])} keys`);
-    if (job.options.program.readsFromReplicas) await session.call(['READONLY']); // a standalone server may refuse it
-    for await (const { keys, cursor } of pagesOf(session, job.scan)) {
-      await visit(keys.map(({ bytes }) => Buffer.from(bytes)));
+  const failure = await visitServers(runner, scan, async (session) => {
+    const stream = await session.connect();
+    terminal.print(`# Scanning ${labelOf(session.address)}, which has ${await askAll(stream, [['DBSIZE']])} keys`);
+    if (program.readsFromReplicas) await session.call(['READONLY']); // a standalone server may refuse it
+    let previous: Promise<void> | undefined;
+    for await (const { keys, cursor } of pagesOf(stream, scan, overlaps)) {
+      const names = keys.map(({ bytes }) => bytes);
+      const visited = visit(stream, names);
+      visited.catch(() => {}); // it is awaited later, unless the previous page fails
+      await (overlaps ? previous : visited);
+      previous = visited;
       keyCount += keys.length;
-      if (++pageCount % PAGES_PER_PROGRESS_LINE === 0) terminal.print(`# ${keyCount} keys so far`);
-      if (pageCount % PAGES_PER_PAUSE === 0) await pause(options.intervalMs);
+      if (keyCount % KEYS_PER_PROGRESS_LINE < keys.length) terminal.print(`# ${keyCount} keys so far`);
+      if (++pageCount % PAGES_PER_PAUSE === 0 && !overlaps) await pause(options.intervalMs);
       if (!isInterrupted) continue;
       terminal.print(`# Interrupted, so the report is incomplete. --cursor ${cursor} continues on this server.`);
       break;
     }
-  }
+    await previous;
+    return !isInterrupted;
+  });
   terminal.print(`\n-------- summary -------\n`);
   terminal.print(`Sampled ${keyCount} keys in the keyspace!`);
+  return failure;
 }
 
 /** Pipelines the commands. The result is '' for null, and for a key that was deleted or replaced during the scan. */
-async function askAll({ runner }: Job, commands: readonly (Command | null)[]): Promise<string[]> {
-  const stream = await runner.session.connect();
-  for (const command of commands) if (command) stream.send(command);
+async function askAll(stream: ReplyStream, commands: readonly (Command | null)[]): Promise<string[]> {
+  const replies = await stream.ask(commands.filter((command) => command !== null));
   const results: string[] = [];
+  let next = 0;
   for (const command of commands) {
-    const reply = command && (await stream.next());
+    const reply = command && replies[next++];
     const text = reply?.bytes.toString() ?? '';
     if (reply?.type === 'error' && !text.startsWith('WRONGTYPE'))
       throw new UserError(`${command?.[0]} failed: ${text}`);
@@ -116,23 +140,28 @@ async function askAll({ runner }: Job, commands: readonly (Command | null)[]): P
   return results;
 }
 
-async function typesOf(job: Job, names: readonly Buffer[]): Promise<Omit<SizedKey, 'size'>[]> {
+async function typesOf(stream: ReplyStream, names: readonly Buffer[]): Promise<Omit<SizedKey, 'size'>[]> {
   const types = await askAll(
-    job,
+    stream,
     names.map((name) => ['TYPE', name]),
   );
   return names.map((name, i) => ({ name, type: types[i] as string })).filter(({ type }) => type !== 'none');
 }
 
-async function sizesOf(job: Job, keys: readonly Omit<SizedKey, 'size'>[], measure: Measure): Promise<SizedKey[]> {
+async function sizesOf(
+  job: Job,
+  stream: ReplyStream,
+  keys: readonly Omit<SizedKey, 'size'>[],
+  measure: Measure,
+): Promise<SizedKey[]> {
   const samples = job.options.keystatsSamples ?? job.options.memkeysSamples;
   const commands = keys.map(({ name, type }) => {
     if (measure === 'memory') return ['MEMORY', 'USAGE', name, ...(samples === null ? [] : ['SAMPLES', `${samples}`])];
     const length = LENGTHS.get(type);
     return length ? [length.command, name] : null;
   });
-  const sizes = await askAll(job, commands);
-  return keys.map((key, i) => ({ ...key, size: Number(sizes[i]) }));
+  const sizes = await askAll(stream, commands);
+  return keys.map(({ name, type }, i) => ({ name, type, size: Number(sizes[i]) }));
 }
 
 /** Keeps the largest items. Of equal ones, the first wins. */

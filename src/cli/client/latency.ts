@@ -15,11 +15,15 @@ const ROWS_PER_HEADER = 20;
 async function* sample(runner: CommandRunner, durationMs: number): AsyncGenerator<number> {
   const endsAt = realMonotonicMs() + durationMs;
   do {
-    const sentAt = realMonotonicMs();
-    await runner.poll(['PING']);
-    yield realMonotonicMs() - sentAt;
+    yield await (runner.deployment?.timePing(runner.terminal) ?? timePing(runner));
     await pause(SAMPLE_PAUSE_MS);
   } while (realMonotonicMs() < endsAt && !runner.terminal.isStdoutClosed);
+}
+
+async function timePing(runner: CommandRunner): Promise<number> {
+  const sentAt = realMonotonicMs();
+  await runner.poll(['PING']);
+  return realMonotonicMs() - sentAt;
 }
 
 class Summary {
@@ -61,7 +65,7 @@ export async function runLatency(runner: CommandRunner, hasHistory: boolean): Pr
     const seconds = ((realMonotonicMs() - startedAt) / 1000).toFixed(2);
     terminal.print(hasHistory ? ` -- ${seconds} seconds range` : summary.format(options.format));
   } while (hasHistory && !terminal.isStdoutClosed);
-  return 0;
+  return runner.deployment?.hasMissedNodes ? 1 : 0;
 }
 
 /** Prints a histogram as one row for each interval. */

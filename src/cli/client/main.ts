@@ -62,7 +62,6 @@ function destinationOf(options: CliOptions): Destination {
     credentials: credentialsOf(options),
     database: database ?? 0,
     followsRedirects,
-    isAnyNode: false,
     hasPasswordInUrl: false,
   };
 }

@@ -24,8 +24,14 @@ const RUNNERS: Record<Mode, (runner: CommandRunner, options: CliOptions) => Prom
   latencyDist: runLatencyDistribution,
   replica: (runner, { program }) => runReplica(runner, program.words.primary),
   rdb: (runner, { rdb, functionsRdb }) => runSnapshot(runner, (rdb ?? functionsRdb) as string, rdb === null),
-  pipe: (runner, options) =>
-    runPipe(runner, process.stdin, options.pipeTimeoutS).finally(() => process.stdin.destroy()),
+  pipe: async (runner, { pipeTimeoutS }) => {
+    try {
+      const routed = await runner.deployment?.pipe(runner.terminal, process.stdin, pipeTimeoutS);
+      return routed ?? (await runPipe(runner, process.stdin, pipeTimeoutS));
+    } finally {
+      process.stdin.destroy();
+    }
+  },
   bigkeys: (runner, options) => reportKeySizes({ runner, options, scan: scanOf(runner, options) }, 'length'),
   memkeys: (runner, options) => reportKeySizes({ runner, options, scan: scanOf(runner, options) }, 'memory'),
   keystats: (runner, options) => reportKeyStats({ runner, options, scan: scanOf(runner, options) }),
@@ -53,7 +59,7 @@ export async function runMode(options: CliOptions, settings: RunnerOptions, term
     else throw error;
     return 1;
   } finally {
-    runner.session.disconnect();
+    runner.disconnect();
     // A pipe that has been read from keeps the process alive until its writer closes it.
     if (options.askpass) process.stdin.destroy();
   }
@@ -75,12 +81,15 @@ async function runCommands(runner: CommandRunner, options: CliOptions): Promise<
   return runPrompt(runner, new LineEditor(streams, terminal, new History(process.env), () => runner.docs));
 }
 
-function scanOf(runner: CommandRunner, { pattern, quotedPattern, count, cursor, program }: CliOptions): Scan {
+function scanOf(runner: CommandRunner, options: CliOptions): Scan {
+  const { pattern, quotedPattern, count, cursor, program } = options;
   const match = quotedPattern === null ? pattern && bytesOf(pattern) : unquote(quotedPattern);
-  const pageSize = count ?? program.scanCount;
+  // With -i, the size of a page sets the rate. With a number of samples, one key may take long.
+  const isPaced = options.intervalS > 0 || (options.memkeysSamples ?? options.keystatsSamples) !== null;
   return {
-    cursor: cursor ?? '0',
-    filters: [...(match === null ? [] : ['MATCH', match]), ...(pageSize ? ['COUNT', `${pageSize}`] : [])],
+    cursor,
+    filters: match === null ? [] : ['MATCH', match],
+    count: count ?? (isPaced ? program.scanCount : 'large'),
     // A script for redis-cli scans each node itself, and a cursor belongs to one node.
     coversCluster: runner.options.followsRedirects && !program.isShim && cursor === null,
   };

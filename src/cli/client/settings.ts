@@ -14,7 +14,7 @@ import { type CliOptions, checkCombination, FORMATS, MAX_SECONDS, type OPTIONS }
 import { programOf } from './program.js';
 
 export interface Destination
-  extends Pick<RunnerOptions, 'address' | 'credentials' | 'database' | 'followsRedirects' | 'isAnyNode'> {
+  extends Pick<RunnerOptions, 'address' | 'credentials' | 'database' | 'followsRedirects' | 'openDeployment'> {
   readonly hasPasswordInUrl: boolean;
 }
 

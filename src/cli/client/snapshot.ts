@@ -2,22 +2,21 @@
 import { createWriteStream, openSync, realpathSync, rmSync, statSync } from 'node:fs';
 import { pipeline } from 'node:stream/promises';
 import { renameDurably } from '../../tools/durable-files.js';
-import { formatReply } from '../../tools/client/format-reply.js';
+import { formatReplies } from '../../tools/client/format-reply.js';
 import type { ServerAddress } from '../../tools/net/client-host.js';
 import type { Connection } from '../../tools/net/connection.js';
 import { UserError } from '../../tools/user-error.js';
-import { UsageError } from '../subcommand.js';
 import type { CommandRunner } from './command-runner.js';
 
 const SYNC = Buffer.from('SYNC\r\n');
 const ACK_INTERVAL_MS = 1000;
 
 export async function runSnapshot(
-  { session, terminal, options }: CommandRunner,
+  { session, terminal, deployment }: CommandRunner,
   path: string,
   onlyFunctions: boolean,
 ): Promise<number> {
-  if (options.isAnyNode) throw new UsageError('--rdb needs the address of one server; "backup" saves them all');
+  await deployment?.requireOneShard(onlyFunctions ? '--functions-rdb' : '--rdb', '"backup" saves them all');
   // Old servers refuse these two, and send a snapshot all the same.
   await session.call(['REPLCONF', 'capa', 'eof']);
   await session.call(['REPLCONF', 'rdb-only', '1']);
@@ -33,7 +32,8 @@ export async function runSnapshot(
 }
 
 /** Discards the snapshot, and prints the commands that follow it. */
-export async function runReplica({ session, terminal }: CommandRunner, primary: string): Promise<number> {
+export async function runReplica({ session, terminal, deployment }: CommandRunner, primary: string): Promise<number> {
+  await deployment?.requireOneShard('--replica', 'MONITOR shows the commands of all');
   await session.call(['REPLCONF', 'capa', 'eof']);
   await session.call(['REPLCONF', 'rdb-filter-only', '']);
   const stream = await session.connect();
@@ -45,7 +45,7 @@ export async function runReplica({ session, terminal }: CommandRunner, primary: 
   // After a diskless transfer, the stream starts with an ACK. The primary may ignore one that comes too early.
   const timer = setInterval(() => stream.send(['REPLCONF', 'ACK', '0']), ACK_INTERVAL_MS);
   try {
-    while (!terminal.isStdoutClosed) terminal.writeBytes(formatReply(await stream.next(), 'csv'));
+    while (!terminal.isStdoutClosed) terminal.writeBytes(formatReplies(await stream.nextAll(), 'csv'));
     return 0;
   } finally {
     clearInterval(timer);

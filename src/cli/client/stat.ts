@@ -11,20 +11,26 @@ const ROWS_PER_HEADER = 20;
 const INTERVAL_MS = 1000;
 
 export async function runStat(runner: CommandRunner): Promise<number> {
-  const { session, terminal, options } = runner;
+  const { session, terminal, options, deployment } = runner;
   await session.connect();
   let previous: Fields | undefined;
   for (let row = 0; !terminal.isStdoutClosed; row++) {
-    const { type, bytes } = await runner.poll(['INFO']);
-    if (type === 'error') throw new UserError(`INFO failed: ${bytes}`);
-    const info = parseInfo(bytes.toString());
+    const info = await (deployment?.totalInfo(terminal) ?? infoOf(runner));
     if (row % ROWS_PER_HEADER === 0)
-      terminal.print(`------- ${labelOf(session.address)} -------\n${formatRow(Object.keys(WIDTHS))}`);
+      terminal.print(
+        `------- ${deployment?.name ?? labelOf(session.address)} -------\n${formatRow(Object.keys(WIDTHS))}`,
+      );
     terminal.print(formatRow(cellsOf(info, previous ?? info)));
     previous = info;
     await pause(options.intervalMs || INTERVAL_MS);
   }
   return 0;
+}
+
+async function infoOf(runner: CommandRunner): Promise<Fields> {
+  const { type, bytes } = await runner.poll(['INFO']);
+  if (type === 'error') throw new UserError(`INFO failed: ${bytes}`);
+  return parseInfo(bytes.toString());
 }
 
 function cellsOf(info: Fields, previous: Fields): unknown[] {

@@ -28,6 +28,8 @@ const TEXT_COMMANDS = new Set(
     'cluster nodes,cluster info,client list,client info,latency graph,latency doctor,proxy info'
   ).split(','),
 );
+const TEXT_COMMAND_NAMES = new Set([...TEXT_COMMANDS].map((command) => command.split(' ', 1)[0]));
+const SHORT_BYTES = 1 << 16;
 
 /** `command` is the request that the reply belongs to, or empty for a message. */
 export function formatReply(
@@ -36,15 +38,61 @@ export function formatReply(
   command: readonly Buffer[] = [],
   delimiters = NEWLINES,
 ): Buffer {
-  const [name = '', subcommand] = command.slice(0, 2).map((word) => word.toString('latin1', 0, 32).toLowerCase());
-  if (TEXT_COMMANDS.has(name) || TEXT_COMMANDS.has(`${name} ${subcommand}`)) return Buffer.from(raw(reply), 'latin1');
-  if (format !== 'raw') return Buffer.from(`${FORMATTERS[format](reply)}\n`, 'latin1');
+  if (isTextCommand(command)) return Buffer.from(raw(reply), 'latin1');
+  if (format !== 'raw' || reply.bytes.length <= SHORT_BYTES) return formatReplies([reply], format, delimiters);
   // A string can be longer than the longest JavaScript string.
-  const bytes =
-    reply.type === 'string'
-      ? reply.bytes
-      : Buffer.from(raw(reply, Buffer.from(delimiters.element).toString('latin1')), 'latin1');
+  const bytes = reply.type === 'string' ? reply.bytes : Buffer.from(raw(reply), 'latin1');
   return Buffer.concat([bytes, Buffer.from(delimiters.reply)]);
+}
+
+/** Formats several messages or keys at once. */
+export function formatReplies(replies: readonly TypedReply[], format: OutputFormat, delimiters = NEWLINES): Buffer {
+  if (format === 'raw' && replies.some(({ bytes }) => bytes.length > SHORT_BYTES))
+    return Buffer.concat(replies.map((reply) => formatReply(reply, format, [], delimiters)));
+  const [between, after] = [latin1Of(delimiters.element), latin1Of(delimiters.reply)];
+  let text = '';
+  for (const reply of replies)
+    text += format === 'raw' ? raw(reply, between) + after : `${FORMATTERS[format](reply)}\n`;
+  return Buffer.from(text, 'latin1');
+}
+
+export interface NodeReply {
+  /** The address of the node. */
+  readonly node: string;
+  readonly reply: TypedReply;
+}
+
+/**
+ * Formats replies that belong to single nodes. Every line starts with its node, so that grep keeps the two together.
+ * CSV has the node as its first column, and JSON is one object with a member for each node.
+ */
+export function formatByNode(
+  replies: readonly NodeReply[],
+  format: OutputFormat,
+  command: readonly Buffer[] = [],
+  delimiters = NEWLINES,
+): Buffer {
+  const nameOf = (node: string): TypedReply => ({ type: 'string', bytes: Buffer.from(node), items: null });
+  const join = (type: 'array' | 'map', items: TypedReply[]): TypedReply => ({ type, bytes: Buffer.alloc(0), items });
+  if (format !== 'raw' && format !== 'terminal') {
+    const rows = replies.map(({ node, reply }) => [nameOf(node), reply]);
+    return formatReplies(format === 'csv' ? rows.map((row) => join('array', row)) : [join('map', rows.flat())], format);
+  }
+  const texts = replies.map(({ node, reply }) => {
+    const text = formatReply(reply, format, command, delimiters).toString('latin1');
+    return `${node}: ${text.replace(/\n+$/, '').replaceAll('\n', `\n${node}: `)}\n`;
+  });
+  return Buffer.from(texts.join(''), 'latin1');
+}
+
+function isTextCommand([first, second]: readonly Buffer[]): boolean {
+  const name = first?.toString('latin1', 0, 32).toLowerCase() ?? '';
+  if (!TEXT_COMMAND_NAMES.has(name)) return false;
+  return TEXT_COMMANDS.has(name) || TEXT_COMMANDS.has(`${name} ${second?.toString('latin1', 0, 32).toLowerCase()}`);
+}
+
+function latin1Of(delimiter: string): string {
+  return delimiter === '\n' ? delimiter : Buffer.from(delimiter).toString('latin1');
 }
 
 const FORMATTERS: Record<Exclude<OutputFormat, 'raw'>, (reply: TypedReply) => string> = {

@@ -197,16 +197,6 @@ test.each(['copy', 'restore'])('%s names the target that it has chosen', async (
   expect(await run(`${name} $SAVED --replace --dir $DATA`)).toContain(expand('Using 127.0.0.1:$PORT as the target'));
 });
 
-test('cli warns if it has chosen one of several primaries for a command without a key', async () => {
-  const info = 'cluster_enabled:1\r\ncluster_size:3\r\n';
-  const { port } = await serve((request) => (/INFO/.test(request) ? `$${info.length}\r\n${info}\r\n` : '+OK\r\n'));
-  onTestFinished(closeServers);
-  setVariables({ SEXTET_EXEC_URLS: `redis://:${port}` });
-  expect(await run('cli flushall')).toContain(`FLUSHALL reached only 127.0.0.1:${port}`);
-  for (const args of ['get k', `${port} flushall`, '--dir $DATA dbsize'])
-    expect(await run(`cli ${args}`)).toMatch(/^(OK|1)\n0$/);
-});
-
 test('a development server is found in --dir or in .sextet, but only while it runs', async () => {
   const [client, cwd] = [new DevClient(ROOT, () => {}), process.cwd()];
   onTestFinished(() => process.chdir(cwd));

@@ -1,4 +1,8 @@
-/** `--cluster call` and `set-timeout`. As in redis-cli, a node that fails is reported and the exit code stays 0. */
+/**
+ * `--cluster call` and `set-timeout`. A node that fails is reported. As in redis-cli, the exit code stays 0, unless the
+ * user has named a deployment.
+ */
+import type { NodeLine } from '../../../client/cluster-nodes.js';
 import { send } from '../../../tools/admin/operations.js';
 import { ClientSession } from '../../../tools/client/client-session.js';
 import { formatReply } from '../../../tools/client/format-reply.js';
@@ -10,28 +14,33 @@ const MIN_NODE_TIMEOUT_MS = 100;
 export async function call(context: Context, cluster: Cluster, command: readonly Buffer[]): Promise<boolean> {
   const { options, terminal, credentials } = context;
   context.print(`>>> Calling ${command.join(' ')}`);
+  const isSkipped = ({ role }: NodeLine): boolean =>
+    role === 'primary' ? options.clusterOnlyReplicas : options.clusterOnlyPrimaries;
+  let isComplete = cluster.unreachable.every(isSkipped);
   for (const { member, line, connection } of cluster.reachable) {
-    if (line.role === 'primary' ? options.clusterOnlyReplicas : options.clusterOnlyPrimaries) continue;
+    if (isSkipped(line)) continue;
     const session = new ClientSession(
       { address: connection.address, credentials, database: 0, resp3: 'no', followsRedirects: false },
       { onPush: () => {}, onRedirect: () => {}, onWarning: (text) => terminal.printError(text) },
     );
     try {
       const reply = await session.call(command);
+      isComplete &&= reply.type !== 'error';
       terminal.writeBytes(Buffer.concat([Buffer.from(`${member.name}: `), formatReply(reply, 'raw')]));
     } catch (error) {
       if (!(error instanceof UserError)) throw error;
       context.print(`${member.name}: Failed!`);
+      isComplete = false;
     } finally {
       session.disconnect();
     }
   }
-  return true;
+  return isComplete || !context.isNamed;
 }
 
 export async function setNodeTimeout(
   context: Context,
-  { reachable }: Cluster,
+  { reachable, unreachable }: Cluster,
   [ms]: readonly Buffer[],
 ): Promise<boolean> {
   const timeoutMs = Number.parseInt(String(ms), 10);
@@ -52,7 +61,7 @@ export async function setNodeTimeout(
       failures++;
     }
   }
-  // The exit code is always 0, so scripts match the two counts.
+  // With an address the exit code is always 0, so scripts match the two counts.
   context.print(`>>> Nodes with the new timeout: ${reachable.length - failures} OK, ${failures} ERR.`);
-  return true;
+  return (failures === 0 && unreachable.length === 0) || !context.isNamed;
 }

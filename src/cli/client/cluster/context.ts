@@ -32,7 +32,7 @@ export interface Cluster extends Survey {
   readonly unreachable: readonly NodeLine[];
 }
 
-export type Settings = Pick<Context, 'options' | 'program' | 'terminal' | 'credentials'>;
+export type Settings = Pick<Context, 'options' | 'program' | 'terminal' | 'credentials' | 'isNamed'>;
 
 /** Ends the questions if the input repeats a wrong answer forever, as `yes` does. */
 const MAX_ANSWERS = 2_000;
@@ -55,6 +55,8 @@ export class Context {
   readonly program: Program;
   readonly terminal: Terminal;
   readonly credentials: Credentials;
+  /** True if the user has named a deployment. A command that misses one of its nodes then fails. */
+  readonly isNamed: boolean;
   private readonly connections: Connection[] = [];
   private answers: AsyncGenerator<Buffer> | null = null;
   private answerCount = 0;
@@ -63,6 +65,7 @@ export class Context {
     this.options = settings.options;
     this.program = settings.program;
     this.terminal = settings.terminal;
+    this.isNamed = settings.isNamed;
     this.credentials = { ...settings.credentials, isUserClient: true };
   }
 
