@@ -28,6 +28,7 @@
  *    sentinel           failover times                    modules          JSON and Bloom, beside the real modules
  *    proxy              beside nutcracker                 copy             beside a replica's full sync
  *    client             the CPU time of the redis-cli shim
+ *    client-jobs        the modes of `sextet cli` on a small and a large input, beside redis-cli
  *    resharding         redis-cli --cluster on seven nodes: create, check, add-node, rebalance and del-node
  *    rebalance          `sextet rebalance` onto a fourth primary, beside redis-cli
  *    restart            `sextet up` on an existing directory, beside six restarted nodes of Redis
@@ -49,7 +50,7 @@
  *    --specs a,b        the workloads of official whose names contain one of these
  *    --calls a,b        the rows of lua whose names contain one of these
  *    --baseline DIR     also runs this checkout in whole-cluster, connect, applications, official, everyday,
- *                       hard-cases, shapes, multi-key and lua
+ *                       hard-cases, shapes, multi-key, lua and client-jobs
  *    --release DIR      everyday compares its start times with the build in this checkout
  *    --command "node x.js {port}"             benchmarks another server instead of sextet
  */
@@ -77,6 +78,7 @@ import { measureLua } from './lua/library.mjs';
 import { measureConnections, measureKeys } from './memory.mjs';
 import { measureConnect } from './connect.mjs';
 import { measureClient } from './client.mjs';
+import { measureClientJobs } from './client-jobs.mjs';
 import { measureStart } from './start.mjs';
 import { measureModules } from './modules.mjs';
 import { measureOfficial, needMemtier } from './official/official.mjs';
@@ -275,6 +277,8 @@ const measure = {
   'field-expiry': (verdicts) => measureFieldExpiry({ scale: size.scale, start }, verdicts),
   start: (verdicts) => measureStart({ rounds: size.starts, start }, verdicts),
   client: (verdicts) => measureClient({ rounds: size.starts, start }, verdicts),
+  'client-jobs': (verdicts) =>
+    measureClientJobs({ ...options, rounds: Number(options.rounds ?? 3), scale: size.scale, start }, verdicts),
   'first-use': (verdicts) => measureFirstUse({ rounds: size.starts }, verdicts),
   suites: () => measureSuites({ rounds: size.starts }),
   connections: (verdicts) => measureConnections({ count: size.connections, start }, verdicts),

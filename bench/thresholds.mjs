@@ -63,6 +63,8 @@ const THRESHOLDS = [
   ['idle memory',              null,    60,    'MB resident, each of six nodes'],
   ['start to PONG',            null,    250,   'ms'],
   ['start beside node',        null,    1.8,   'time to the first PONG / time of an empty Node.js process'],
+  ['cli job',                  null,    1.0,   'time of a long job, sextet cli / redis-cli'],
+  ['cli jobs geo-mean',        null,    0.7,   'time of the long jobs, sextet cli / redis-cli'],
   ['redis-cli ping',           null,    1.3,   'CPU time of the shim / CPU time of the smallest Node.js client'],
   ['idle server memory',       null,    50,    'MB resident, two seconds after the start'],
   ['left by Ctrl-C',           null,    0,     'processes'],
