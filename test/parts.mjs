@@ -116,7 +116,7 @@ export const PARTS = [
     long: [],
   }),
   part('guides', 'the examples of the manual print what it shows', ts('guides/run.mjs'), {
-    ci: ['--only GETTING-STARTED,LOCAL-CLUSTER,DROP-IN,REPLACE-DOCKER'],
+    ci: ['--only GETTING-STARTED,LOCAL-CLUSTER,FAULTS,DROP-IN,REPLACE-DOCKER'],
     release: [''],
   }),
   part('examples', 'the projects in examples/, with the tarball or the wheel', js('examples/run.mjs'), {
