@@ -324,6 +324,15 @@ export const PARTS = [
     long: ['--profile redis-7.0', ...NEWER_PROFILES].map((profile) => `${profile} --server mixed --rounds 8`),
   }),
 
+  part('up-faults-control', '`sextet fault` against Valkey behind nftables (root)', js('faults/control/run.mjs'), {
+    release: [''],
+    long: [],
+  }),
+  part('up-faults-reports', 'public bugs of cluster clients (downloads them)', js('faults/reports/run.mjs'), {
+    release: [''],
+    long: [],
+  }),
+
   part('proxy-counters', 'counters through the proxy during failovers and a reshard', js('proxy/counters.mjs'), {
     long: ['', '--server real --failovers 10 --threads 2'],
   }),
