@@ -17,7 +17,7 @@ import { unitsOf } from './bundle-graph.mjs';
 // biome-ignore format: a table
 const PARTS = {
   program:            ['server/main.ts'],
-  faults:             ['server/faults/', 'faults/disturbed-', 'faults/node-network.ts'],
+  blackhole:          ['server/faults/blackhole.ts'],
   'cluster-check':    ['embed/check/'],
   embedded:           ['embed/in-process/', 'embed/server.ts', 'embed/options.ts', 'embed/in-memory.ts'],
   'embedded-cluster': ['embed/in-process/cluster.ts', 'embed/cluster'],
@@ -26,7 +26,7 @@ const PARTS = {
   control:            ['embed/control/'],
   explore:            ['embed/explore/'],
   cluster:            ['node/cluster/', 'node/durable/', 'commands/cluster/'],
-  sentinel:           ['server/sentinel/main.ts#startSentinel', 'embed/sentinel/'],
+  sentinel:           ['server/sentinel/main.ts#startSentinel', 'embed/sentinel/', 'faults/disturbed-sentinel.ts'],
   proxy:              ['embed/proxy.ts'],
   lua:                ['node/scripting/engine.ts#makeEngine', 'node/scripting/debug-session.ts',
                        'node/scripting/script-api.ts', 'scripting/registration.ts', 'server/lua-module.ts'],
