@@ -17,6 +17,8 @@ test('a move on the live page keeps the keys of every database', async () => {
   const key = { user: null, password: null, tls: null };
   const watch = await Watch.begin([{ address: { host: from.host, port: from.port }, key }]);
   onTestFinished(() => watch.close());
-  await watch.act({ kind: 'move', from: String(from.port), to: String(to.port), slots: [slot, slot] });
+  await watch
+    .listen(() => {})
+    .act([{ kind: 'move', from: String(from.port), to: String(to.port), slots: [slot, slot] }]);
   expect(await inDatabase1(to, 'GET', 'k')).toBe('v');
 });
