@@ -9,7 +9,7 @@
  */
 import { type Address, formatAddress } from '../client/address.js';
 import { type NodeLine, parseClusterNodes } from '../client/cluster-nodes.js';
-import { countSlots, rangesOf, SLOT_COUNT, type SlotRange, slotsIn } from './plan.js';
+import { rangesOf, SLOT_COUNT, type SlotRange, slotsIn } from './plan.js';
 
 /** The parsed CLUSTER NODES output of one node. `viewer` is the id of that node. */
 export interface View {
@@ -63,7 +63,8 @@ export function mergeViews(views: readonly View[]): Topology {
     if (!members.has(line.id) && !line.flags.includes('handshake')) unqueried.set(line.id, line);
   }
   const handshakes = views.flatMap((view) => handshakesOf(view, addressed));
-  return { members, disputes, handshakes, unqueried: [...unqueried.values()], slotsCovered: countSlots(owned) };
+  const slotsCovered = new Set(slotsIn(owned)).size; // during a partition, two primaries claim the same slots
+  return { members, disputes, handshakes, unqueried: [...unqueried.values()], slotsCovered };
 }
 
 /**

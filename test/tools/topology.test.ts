@@ -73,6 +73,11 @@ test('mergeViews() reports no disagreements if all nodes return the same topolog
   expect(formatRanges(uncoveredSlots(topology))).toBe('10923-10929 10931-10939');
 });
 
+test('a slot that two primaries claim counts once', () => {
+  const claims = [A, B].map((id) => parseView(`${id} :7000@17000 myself,master - 0 0 1 connected 0-9999\n`));
+  expect(mergeViews(claims).slotsCovered).toBe(10_000);
+});
+
 test.each<[string, (line: string) => string, string]>([
   ['an unknown node', (line) => (line.startsWith(B) ? '' : line), '127.0.0.1:7000 does not know 127.0.0.1:7001'],
   [
