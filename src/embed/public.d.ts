@@ -692,7 +692,8 @@ export interface Cluster {
   halfMoveSlot(key: string | Uint8Array, to: ClusterNode): Promise<void>;
   /**
    * Partitions the network, so that a node reaches only the nodes of its own group. Nodes that are not listed form one
-   * more group. Clients still reach every node. Replaces earlier partitions and cuts. It outlasts a node's restart.
+   * more group. Open links between the groups go silent, and clients still reach every node. Replaces earlier
+   * partitions and cuts. It outlasts a node's restart.
    *
    * @example
    * cluster.partition([cluster.primaryOf('key')]);

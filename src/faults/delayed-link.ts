@@ -49,7 +49,7 @@ export class DelayedLink implements ByteLink {
     this.output.setLatency(latency);
   }
 
-  /** Closes the link from outside, as a partition does. */
+  /** Closes the link from outside, as a cut does. */
   sever(): void {
     this.isSevered = true;
     this.link.close();

@@ -9,7 +9,7 @@ import type { Latency } from './network.js';
 
 export type LaneHost = Pick<Host, 'monotonicMs' | 'random' | 'after' | 'endOfIteration'>;
 
-/** The latency of a host that is unreachable. Its peers retransmit, so all data arrives once it is back. */
+/** The latency across a partition, or of an unreachable host. TCP retransmits, so all data arrives when that ends. */
 export const SILENT: Latency = { delayMs: Number.POSITIVE_INFINITY, jitterMs: 0 };
 
 /**

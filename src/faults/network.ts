@@ -77,7 +77,11 @@ export function latencyProblem({ delayMs, jitterMs }: Latency): string | null {
 }
 
 export function canConnect(faults: NetworkFaults, from: string, to: string): boolean {
-  return groupOf(faults.groups, from) === groupOf(faults.groups, to) && !isCut(faults, from, to);
+  return !isPartitioned(faults, from, to) && !isCut(faults, from, to);
+}
+
+export function isPartitioned({ groups }: NetworkFaults, from: string, to: string): boolean {
+  return groupOf(groups, from) !== groupOf(groups, to);
 }
 
 export function latencyBetween({ slowLinks }: NetworkFaults, node: string, peer: string | null): Latency | null {
@@ -93,7 +97,7 @@ function groupOf(groups: NetworkFaults['groups'], name: string): number {
   return groups.findLastIndex((group) => group.includes(name));
 }
 
-function isCut({ cuts }: NetworkFaults, from: string, to: string): boolean {
+export function isCut({ cuts }: NetworkFaults, from: string, to: string): boolean {
   return cuts.some((cut) => cut[0] === from && cut[1] === to);
 }
 

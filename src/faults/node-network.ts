@@ -3,13 +3,16 @@
  *
  * A partition, a cut and a slow link between two members act at the end that has opened the connection, because only
  * that end knows both names. An unreachable host needs no help from its peers: it holds back everything itself.
+ *
+ * A partition silences open links, as a network that drops packets does. If it closed them, a primary would know at
+ * once that its replica is gone, and `min-replicas-to-write` would seem to prevent losses that it allows in production.
  */
 import type { ByteLink, LinkEvents, StreamAddress } from '../base/host.js';
 import type { BaseClient, Connection } from '../node/connections/base-client.js';
 import { DelayedConnection } from './delayed-connection.js';
 import { DelayedLink } from './delayed-link.js';
 import { type LaneHost, SILENT } from './lane.js';
-import { canConnect, type Latency, latencyBetween, nameAt, type NetworkView } from './network.js';
+import { canConnect, isCut, isPartitioned, type Latency, latencyBetween, nameAt, type NetworkView } from './network.js';
 import { MARKS, openerOf, removeMark } from './openers.js';
 
 /** A link that never connects. */
@@ -54,7 +57,7 @@ export class NodeNetwork {
     const view = this.view();
     for (const [link, port] of this.links) {
       link.setLatency(this.latencyTo(view, port));
-      if (port !== null && !canConnect(view.faults, view.name, nameAt(view, port))) link.sever();
+      if (port !== null && isCut(view.faults, view.name, nameAt(view, port))) link.sever();
     }
     const connections = new Set(this.delayed);
     for (const { link, isReplica } of this.clients()) {
@@ -98,7 +101,10 @@ export class NodeNetwork {
 
   private latencyTo(view: NetworkView | null, port: number | null): Latency | null {
     if (this.isUnreachable) return SILENT;
-    return view === null || port === null ? null : latencyBetween(view.faults, view.name, nameAt(view, port));
+    if (view === null || port === null) return null;
+    const { faults, name } = view;
+    const peer = nameAt(view, port);
+    return isPartitioned(faults, name, peer) ? SILENT : latencyBetween(faults, name, peer);
   }
 
   /** Returns a link that fails as if there were no route. */

@@ -215,6 +215,8 @@ const STORIES: Readonly<Record<string, (scene: Scene) => Promise<void>>> = {
     await expect.poll(() => hasKey(replica, key)).toBe(true);
     await faults.partition([primary.port]);
     expect(await call(primary, 'SET', key, 'lost')).toBe('OK');
+    await roundTrips(scene);
+    expect(await infoOf(primary)).toContain('connected_slaves:1'); // the link is silent, not closed
     await setNodeTimeout(entry, 1500);
     await expect.poll(() => tryCall(primary, 'SET', key, 'lost')).toMatch(/^CLUSTERDOWN/);
     await expect.poll(() => tryCall(replica, 'GET', key)).toBe('before');

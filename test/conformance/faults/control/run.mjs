@@ -19,7 +19,7 @@ import { FIRST_WRITE, play } from './stories.mjs';
 const CONFIG = { 'cluster-node-timeout': 5000, 'repl-diskless-sync-delay': 0 };
 const UNSHARE = ['--net', '--pid', '--mount-proc', '--kill-child'];
 
-/** `real` is the fate of the first write on Valkey. A story with `ours` is a limit that docs/FAULTS.md states. */
+/** `real` is the fate of the first write on Valkey. */
 const STORIES = {
   partition: { fault: 'partition', real: 'OK, and not stored' },
   unreachable: { fault: 'unreachable', real: 'no reply, and not stored' },
@@ -27,7 +27,6 @@ const STORIES = {
     fault: 'partition',
     primaryConfig: ['min-replicas-to-write', '1'],
     real: 'OK, and not stored',
-    ours: 'NOREPLICAS, and not stored',
   },
 };
 
@@ -48,10 +47,6 @@ async function compare(checks, network, name) {
   const real = await record((dir) => startValkey(network, dir, CONFIG), story);
   const ours = await record((dir) => startSextet(dir, CONFIG), story);
   await checks.check('nftables has the intended effect', () => expectSame(real[FIRST_WRITE], story.real, FIRST_WRITE));
-  if (story.ours !== undefined) {
-    await checks.check('sextet differs as documented', () => expectSame(ours[FIRST_WRITE], story.ours, FIRST_WRITE));
-    return;
-  }
   for (const [client, seen] of Object.entries(real)) {
     await checks.check(client, () => {
       expectSame(ours[client], seen, 'sextet differs from Valkey');
