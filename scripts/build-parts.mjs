@@ -60,6 +60,7 @@ export const CLI_PARTS = {
            'tools/admin/users.ts#comparisonFor', 'node/config/directive-names.ts#directiveNames'],
   race:   ['cli/race/race.ts#runRace'],
   services: ['base/services/table.ts'],
+  'whole-deployment': ['cli/client/whole/deployment-client.ts#openDeployment'],
 };
 
 /** Node's modules that are slow to load and that a plain start does not need. */

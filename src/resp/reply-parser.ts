@@ -10,6 +10,7 @@
  * The parser is safe for untrusted input. It allocates memory only for bytes that have arrived, and never preallocates
  * the length that a header declares.
  */
+import { copyOf } from '../base/bytes.js';
 
 const CR = 13;
 const LF = 10;
@@ -21,6 +22,8 @@ const MAX_LENGTH = 2 ** 32 - 1;
 const MAX_DEPTH = 4096;
 /** The length of the format prefix of a verbatim string, such as `txt:`. */
 const FORMAT_LENGTH = 4;
+/** A type byte and 15 digits, which a number holds exactly. */
+const SHORT_LINE = 16;
 
 /** An error reply. It is returned instead of thrown, because only the caller knows whether the error is expected. */
 export class ReplyError {
@@ -101,6 +104,8 @@ export class ReplyParser<Value = Reply> {
   /** Consumes a type byte, or a part of a line or payload. Returns the new offset. */
   private advance(bytes: Buffer, at: number): number {
     if (this.type === '') {
+      const after = this.takeWhole(bytes, at);
+      if (after > at) return after;
       this.count(1);
       this.type = String.fromCharCode(bytes[at]);
       if ((this.options.resp3 ? RESP3_TYPES : RESP2_TYPES).includes(this.type)) return at + 1;
@@ -115,6 +120,28 @@ export class ReplyParser<Value = Reply> {
       if (this.missing === 0) this.onPayload(this.takeParts());
     } else if (bytes[end - 1] === LF) this.onLine(this.takeParts());
     return end;
+  }
+
+  /**
+   * Consumes a bulk string, a status or an unsigned integer that has arrived completely, without collecting parts.
+   * Returns `at` for anything else, also for invalid input.
+   */
+  private takeWhole(bytes: Buffer, at: number): number {
+    const type = String.fromCharCode(bytes[at]);
+    if (type !== '$' && type !== ':' && type !== '+') return at;
+    const limit = Math.min(bytes.length, at + SHORT_LINE);
+    let end = at + 1;
+    let number = 0;
+    if (type === '+') while (end < limit && bytes[end] !== CR && bytes[end] !== LF) end++;
+    else while (end < limit && isDigit(bytes[end])) number = number * 10 + bytes[end++] - 0x30;
+    if (end === at + 1 || !hasCrlf(bytes, end)) return at;
+    const start = type === '$' ? end + 2 : at + 1;
+    if (type === '$') end = start + number;
+    if (!hasCrlf(bytes, end)) return at;
+    this.count(end + 2 - at);
+    this.append(type, type === ':' ? number : copyOf(bytes, start, end - start));
+    this.closeAggregates();
+    return end + 2;
   }
 
   private count(bytes: number): void {
@@ -198,6 +225,9 @@ export class ReplyParser<Value = Reply> {
 const MAX_INTEGER_LENGTH = 21;
 
 const isDigit = (byte: number): boolean => byte >= 0x30 && byte <= 0x39;
+
+const hasCrlf = (bytes: Buffer, at: number): boolean =>
+  at + 1 < bytes.length && bytes[at] === CR && bytes[at + 1] === LF;
 
 function integerOf(line: Buffer): number | bigint {
   const digits = line[0] === 0x2d || line[0] === 0x2b ? line.subarray(1) : line; // - or +
