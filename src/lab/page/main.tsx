@@ -3,7 +3,7 @@
  * it opens the default scenario.
  */
 import { render } from 'preact';
-import { LiveBackend, transportFor } from '../live-backend.js';
+import type { LiveBackend } from '../live-backend.js';
 import { WorkerBackend } from '../worker-backend.js';
 import { followAddress } from './address.js';
 import { Lab } from './lab.js';
@@ -11,9 +11,18 @@ import { followLive, reloadForLiveAddress } from './live/follow.js';
 import { Page } from './page.js';
 import { ignoreRepeats } from './repeats.js';
 
-const transport = transportFor(location.hash);
-const lab = transport ? followLive(new LiveBackend(transport)) : new Lab(new WorkerBackend());
-render(<Page lab={lab} />, document.getElementById('page')!);
+function start(live: LiveBackend | null): void {
+  const lab = live ? followLive(live) : new Lab(new WorkerBackend());
+  render(<Page lab={lab} />, document.getElementById('page')!);
+  if (!live) followAddress(lab);
+}
+
 ignoreRepeats();
 reloadForLiveAddress();
-if (!transport) followAddress(lab);
+// A simulation does not download the live backend.
+if (location.hash.startsWith('#live='))
+  void import('../live-backend.js').then(({ LiveBackend, transportFor }) => {
+    const transport = transportFor(location.hash);
+    start(transport && new LiveBackend(transport));
+  });
+else start(null);
