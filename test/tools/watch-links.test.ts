@@ -1,29 +1,9 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import {
-  type NetworkFaults,
-  NO_NETWORK_FAULTS,
-  withCut,
-  withPartition,
-  withSlowLink,
-} from '../../src/faults/network.js';
-import { faultsFor, type LinkChange, linksOf } from '../../src/tools/watch/link-changes.js';
+import { NO_NETWORK_FAULTS } from '../../src/faults/network.js';
+import { type LinkChange, linksOf, withChanges } from '../../src/tools/watch/link-changes.js';
 
 const NAMES = ['a', 'b', 'c', 'd', 'e'];
-
-function withChanges(before: NetworkFaults, names: string[], changes: LinkChange[]): NetworkFaults {
-  return faultsFor(before, names, changes).reduce((network, fault) => {
-    if (fault.kind === 'partition') return withPartition(network, fault.groups);
-    if (fault.kind === 'cut') return withCut(network, fault.from, fault.to);
-    return withSlowLink(network, { node: fault.node, peer: fault.peer, ...fault.latency });
-  }, before);
-}
-
-test('a further cut does not lift the earlier ones', () => {
-  const before = withCut(NO_NETWORK_FAULTS, 'a', 'b');
-  const faults = faultsFor(before, NAMES, [{ kind: 'cut', from: ['a'], to: ['c'] }]);
-  expect(faults).toEqual([{ kind: 'cut', from: 'a', to: 'c' }]);
-});
 
 test('a cut of all links between two sides is one partition', () => {
   const [few, many] = [NAMES.slice(3), NAMES.slice(0, 3)];

@@ -69,7 +69,28 @@ export function faultsInForce(dir: ClusterDirectory): FaultsInForce {
 }
 
 /** The fault must have the nodes' names. Resolves with the number of dropped connections. */
-export async function injectFault(dir: ClusterDirectory, fault: InjectedFault): Promise<number> {
+export function injectFault(dir: ClusterDirectory, fault: InjectedFault): Promise<number> {
+  return applyChange(dir, fault, (network, nodes) => changeOf(fault, network, nodes));
+}
+
+/** Replaces the network's faults in one step, so that the faults which `replace` keeps are never lifted. */
+export async function replaceNetworkFaults(
+  dir: ClusterDirectory,
+  replace: (network: NetworkFaults) => NetworkFaults,
+): Promise<void> {
+  // Like a partition, the change must reach every node.
+  await applyChange(dir, { kind: 'partition', groups: [] }, (network) => ({
+    network: replace(network),
+    actionsOf: () => [],
+  }));
+}
+
+/** `fault` decides which nodes must be able to take the change. */
+async function applyChange(
+  dir: ClusterDirectory,
+  fault: InjectedFault,
+  changeFor: (network: NetworkFaults, nodes: readonly Node[]) => Change,
+): Promise<number> {
   const user = process.geteuid?.();
   if (user !== undefined && user !== 0 && user !== statSync(dir.path).uid)
     throw new UserError(`Only the owner of ${dir.displayPath} can change its faults`);
@@ -81,7 +102,7 @@ export async function injectFault(dir: ClusterDirectory, fault: InjectedFault): 
     const nodes = await (fault.kind === 'heal' ? nodesOf(dir).map(unlessDeaf) : receiversOf(dir, fault));
     const all = nodes.map(({ member }) => member);
     const members = networkMembersOf(dir, all);
-    const { network, actionsOf } = changeOf(fault, networkFaultsOf(dir, all), nodes);
+    const { network, actionsOf } = changeFor(networkFaultsOf(dir, all), nodes);
     // All nodes get the request before any is awaited, so that a partition begins everywhere at once.
     const sent = nodes
       .filter(({ member }) => dir.hasDirOf(member))

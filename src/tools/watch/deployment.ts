@@ -7,13 +7,13 @@ import { describeFaults, type FaultsInForce, withoutPauses } from '../../faults/
 import { readReport } from '../../server/faults/files.js';
 import type { LiveDeployment } from '../../sim/playback/live-report.js';
 import type { LinkFault, NodeSnapshot } from '../../sim/playback/types.js';
-import { faultsInForce, injectFault } from '../faults/local.js';
+import { faultsInForce, injectFault, replaceNetworkFaults } from '../faults/local.js';
 import { recordedNodes } from '../running/discovery.js';
 import { controlNodes, type NodeAction } from '../running/node-control.js';
 import { runningMs } from '../running-time.js';
 import type { ClusterDirectory } from '../up/cluster-directory.js';
 import { orNull, UserError } from '../user-error.js';
-import { faultsFor, type LinkChange, linksOf } from './link-changes.js';
+import { type LinkChange, linksOf, withChanges } from './link-changes.js';
 import type { ObservedNode } from './surveyor.js';
 
 /** The faults with the page's names for the nodes. */
@@ -37,8 +37,6 @@ export class Deployment {
   private shown: ShownFaults | null = null;
   private nextReadAt = 0;
   private readonly news: string[] = [];
-  /** A change of links depends on the faults that it finds, so it waits for the one before it. */
-  private lastChange: Promise<unknown> = Promise.resolve();
 
   constructor(
     private readonly dir: ClusterDirectory,
@@ -85,11 +83,7 @@ export class Deployment {
       return { ...change, from: from!, to: to! };
     });
     const names = this.dir.describe()?.members.map(({ name }) => name) ?? [];
-    const change = async (): Promise<void> => {
-      for (const fault of faultsFor(faultsInForce(this.dir).network, names, named)) await injectFault(this.dir, fault);
-    };
-    this.lastChange = this.lastChange.then(change, change);
-    await this.lastChange;
+    await replaceNetworkFaults(this.dir, (network) => withChanges(network, names, named));
   }
 
   async heal(): Promise<void> {

@@ -1,7 +1,6 @@
 /** Translates between the page's directed links and the partitions, cuts and slow links of real processes. */
-import { canConnect, latencyBetween, type NetworkFaults } from '../../faults/network.js';
+import { canConnect, latencyBetween, type NetworkFaults, withSlowLink } from '../../faults/network.js';
 import type { Action, LinkFault, LiveAction } from '../../sim/playback/types.js';
-import type { InjectedFault } from '../faults/local.js';
 
 export type LinkChange = Extract<Action, { kind: 'cut' | 'mend' | 'delay' }>;
 
@@ -22,32 +21,24 @@ export function linksOf(network: NetworkFaults, names: readonly string[]): LinkF
   });
 }
 
-/** Returns the faults to inject, in order, so that the changed links get their new state and all others keep theirs. */
-export function faultsFor(
+/** Gives the changed links their new state. All others keep theirs. */
+export function withChanges(
   network: NetworkFaults,
   names: readonly string[],
   changes: readonly LinkChange[],
-): InjectedFault[] {
-  const delays = changes.flatMap((change): InjectedFault[] => {
-    if (change.kind !== 'delay') return [];
+): NetworkFaults {
+  const slowed = changes.reduce((faults, change) => {
+    if (change.kind !== 'delay') return faults;
     const halfMs = Math.ceil(change.ms / 2); // the page's delay varies between 0 and `ms`
-    return [{ kind: 'slow', node: change.from, peer: change.to, latency: { delayMs: halfMs, jitterMs: halfMs } }];
-  });
+    return withSlowLink(faults, { node: change.from, peer: change.to, delayMs: halfMs, jitterMs: halfMs });
+  }, network);
   const others = changes.flatMap((change) => (change.kind === 'delay' ? [] : change));
-  if (others.length === 0) return delays;
-  const { groups, cuts } = partitionOf(names, (from, to) => {
+  if (others.length === 0) return slowed;
+  const isCut = (from: string, to: string): boolean => {
     const change = others.findLast((one) => one.from.includes(from) && one.to.includes(to));
     return change ? change.kind === 'cut' : !canConnect(network, from, to);
-  });
-  // Only a partition can end a cut. It ends all of them, so those that remain are lifted for a moment.
-  const before = partitionOf(names, (from, to) => !canConnect(network, from, to));
-  const onlyAdds = others.every(({ kind }) => kind === 'cut') && before.groups.length === groups.length;
-  const due = onlyAdds ? cuts.filter(([from, to]) => canConnect(network, from, to)) : cuts;
-  return [
-    ...(onlyAdds ? [] : [{ kind: 'partition', groups } as const]),
-    ...due.map(([from, to]) => ({ kind: 'cut', from, to }) as const),
-    ...delays,
-  ];
+  };
+  return { ...slowed, ...partitionOf(names, isCut) };
 }
 
 /** Uses groups where it can, so that `sextet status` names one partition instead of eighteen cuts. */

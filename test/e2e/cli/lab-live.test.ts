@@ -1,4 +1,5 @@
 /** The steps of the live page's browser test, with the page's own text functions in place of a browser. */
+import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { merged, sentenceOf } from '../../../src/lab/page/inspect/sentence.js';
 import { clockText } from '../../../src/lab/page/live/clock.js';
@@ -6,6 +7,7 @@ import { faultsIn, partitionOf } from '../../../src/lab/page/controls/faults.js'
 import { badgesOf } from '../../../src/lab/page/stage/badges.js';
 import { roleOf } from '../../../src/lab/page/stage/node-text.js';
 import { slotCount } from '../../../src/lab/page/stage/owners.js';
+import { readRequest } from '../../../src/server/faults/files.js';
 import type { Snapshot, View } from '../../../src/sim/playback/types.js';
 import { openLive } from '../../cli/lab/live-client.js';
 import { failover, grow, loseMajority, stall, Story, type Viewer } from '../lab/live-story.js';
@@ -78,6 +80,21 @@ describe.skipIf(isWindows)('the live page agrees with status', () => {
       await expect.poll(shown).toEqual([]);
       expect(await inForce()).toEqual([]);
     }
+  });
+
+  test('about the cuts that remain when the page mends one, which the nodes learn in one step', async () => {
+    const { playback, close } = await openLive((await story.startLab()).replace('#live=', 'live?key='), () => true);
+    onTestFinished(close);
+    const [a, b, c] = (await story.status()).nodes.filter(({ role }) => role === 'replica');
+    const link = (to: typeof a) => ({ from: [String(a!.port)], to: [String(to!.port)] });
+    const serial = () => readRequest(join(story.dir, a!.name))!.serial;
+    await playback.perform([b, c].map((to) => ({ kind: 'cut', ...link(to) })));
+    const before = serial();
+    await playback.perform([{ kind: 'mend', ...link(b) }]);
+    const steps = serial() - before;
+    const remaining = JSON.parse(await story.sextet('fault', '--json'));
+    await story.sextet('fault', 'heal');
+    expect([steps, remaining]).toEqual([1, [`cut: from ${a!.name} to ${c!.name}`]]);
   });
 
   test.for([

@@ -29,7 +29,7 @@ export interface Viewer {
 
 export class Story {
   private readonly home = mkdtempSync(join(tmpdir(), 'sextet-live-'));
-  private readonly dir = join(this.home, 'data');
+  readonly dir = join(this.home, 'data');
   private readonly labs: RunningProcess[] = [];
 
   /** `program` is a redis-server, or null for sextet's own server. */
