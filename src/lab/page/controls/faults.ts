@@ -39,25 +39,29 @@ function ofNode(snapshot: NodeSnapshot): Fault[] {
   return found;
 }
 
+/** Links that are cut in both directions are restored in both, however many sides a partition has. */
 function ofCuts(ways: readonly LinkFault[]): Fault[] {
-  const groups = groupsOf(ways);
+  const isMutual = ({ from, to }: LinkFault): boolean => ways.some((way) => way.from === to && way.to === from);
   const found: Fault[] = [];
-  while (groups.length > 0) {
-    const { from, to } = groups.shift()!;
-    const back = groups.findIndex((group) => group.from.join() === to.join() && group.to.join() === from.join());
-    const fix: Action[] = [{ kind: 'mend', from, to }];
-    if (back >= 0) {
-      groups.splice(back, 1);
-      fix.push({ kind: 'mend', from: to, to: from });
-    }
+  for (let mutual = ways.filter(isMutual); mutual.length > 0; ) {
+    const { from, to } = groupsOf(mutual)[0]!;
     const [few, many] = from.length <= to.length ? [from, to] : [to, from];
-    const label = `${listed(few)} ${few.length === 1 ? 'is' : 'are'} cut off from ${listed(many)}`;
     found.push({
-      label: back >= 0 ? label : `${listed(from)} cannot send to ${listed(to)}`,
-      fix,
+      label: `${listed(few)} ${few.length === 1 ? 'is' : 'are'} cut off from ${listed(many)}`,
+      fix: [
+        { kind: 'mend', from, to },
+        { kind: 'mend', from: to, to: from },
+      ],
       fixLabel: 'Restore',
     });
+    mutual = mutual.filter((way) => !from.includes(way.from) && !from.includes(way.to));
   }
+  for (const { from, to } of groupsOf(ways.filter((way) => !isMutual(way))))
+    found.push({
+      label: `${listed(from)} cannot send to ${listed(to)}`,
+      fix: [{ kind: 'mend', from, to }],
+      fixLabel: 'Restore',
+    });
   return found;
 }
 
