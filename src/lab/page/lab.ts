@@ -427,12 +427,28 @@ export class Lab {
       this.course.reach(this.lesson.name, this.credit);
     this.counterpart ??= counterpart ?? null;
     this.initialNodes ??= initialNodes ?? snapshot.nodes;
+    if (snapshot.report) this.initialNodes = withNamesOf(snapshot.nodes, this.initialNodes);
     this.order = [
       ...new Set([...orderOf(this.initialNodes), ...this.order, ...snapshot.nodes.map(({ name }) => name)]),
     ];
     // Only a live cluster loses nodes.
-    if (snapshot.report) this.order = this.order.filter((name) => snapshot.nodes.some((node) => node.name === name));
+    if (!snapshot.report) return;
+    this.order = this.order.filter((name) => snapshot.nodes.some((node) => node.name === name));
+    const { selected } = this;
+    const names =
+      selected?.kind === 'way' ? [selected.from, selected.to] : selected?.kind === 'node' ? [selected.node] : [];
+    if (!names.every((name) => this.order.includes(name))) this.selected = null;
   }
+}
+
+/** A live node is named after its address. When it moves to another, it must keep its position and its colour. */
+function withNamesOf(current: readonly NodeSnapshot[], initial: readonly NodeSnapshot[]): NodeSnapshot[] {
+  const names = new Map(initial.map(({ id, name }) => [name, current.find((node) => node.id === id)?.name ?? name]));
+  return initial.map((node) => ({
+    ...node,
+    name: names.get(node.name)!,
+    primary: node.primary && (names.get(node.primary) ?? node.primary),
+  }));
 }
 
 /** Discards old keyspace events and replies of a live cluster, which would otherwise grow without bound. */

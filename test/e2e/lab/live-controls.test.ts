@@ -164,4 +164,17 @@ inBrowser('the controls of the live page', (lab) => {
     expect(await enter(page, 'PING')).toBe('PONG');
     expect(held).toHaveLength(1);
   });
+
+  test('a node that moves to another port keeps its position, and its panel closes', async () => {
+    const { name, port } = (await story.status()).nodes.find(({ role }) => role === 'replica')!;
+    const page = await open(port);
+    const shown = () =>
+      page.locator('button.node').evaluateAll((all) => all.map((one) => /\d+/.exec(one.ariaLabel!)![0]));
+    const before = await shown();
+    await story.sextet('node', 'restart', name, '--port', '0');
+    const moved = String((await story.status()).nodes.find((one) => one.name === name)!.port);
+    await node(page, moved, 'replica of').waitFor();
+    expect(await shown()).toEqual(before.with(before.indexOf(String(port)), moved));
+    expect(await button(page, 'Send to').count()).toBe(1);
+  });
 });
