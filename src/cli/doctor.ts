@@ -76,7 +76,7 @@ export async function runDoctor(options: DoctorOptions, terminal: Terminal, root
 }
 
 async function inspect(options: DoctorOptions, terminal: Terminal, root: string): Promise<Diagnosis> {
-  const inherited = execServers(options);
+  const inherited = await execServers(options);
   // SEXTET_PORT is only a default, so it yields to `sextet exec` and to the port in --url.
   const ignoresPort = !options[GIVEN].has('port') && (inherited.length > 0 || options.url !== null);
   const { servers, others } = namedServers(ignoresPort ? { ...options, port: null } : options);

@@ -18,7 +18,7 @@ import type { ParsedOptions, Subcommand } from './subcommand.js';
 import type { Terminal } from './terminal.js';
 import { endFaults } from '../tools/faults/local.js';
 import { untilAgreed } from '../tools/running/restart.js';
-import { askExec, execDeploymentsOf } from './exec/control.js';
+import { askExec, execDeploymentsOf } from './exec/control-client.js';
 
 const OPTIONS = { dir: DIR_OPTION, noColor: NO_COLOR_OPTION };
 

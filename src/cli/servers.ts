@@ -16,17 +16,19 @@ import { runningSettings } from '../embed/dev/join.js';
 import { findDevDirectory } from '../embed/dev/location.js';
 import type { Settings } from '../embed/dev/settings.js';
 import { SextetError } from '../embed/error.js';
-import { primariesOf } from '../tools/admin/operations.js';
 import { describeSplit } from '../tools/admin/replication-topology.js';
-import { type LocalTarget, openServer, withSurvey } from '../tools/admin/survey.js';
+import { type LocalTarget, openServer, type ReachableNode, withSurvey } from '../tools/admin/survey.js';
 import { ClusterDirectory, DEFAULT_DEV_DIR, isCode } from '../tools/up/cluster-directory.js';
 import type { Endpoint } from '../tools/net/access.js';
 import { entryOf } from '../tools/net/entry.js';
 import { LOCALHOST } from '../deploy/ports.js';
 import { deploymentOn, hasDeployment } from '../tools/running/deployments.js';
 import { discoverNodes, isRunning } from '../tools/running/discovery.js';
+import { unreachableNodes } from '../tools/faults/in-force.js';
+import { presentPrimariesOf, sentinelsByNews } from '../tools/running/present-primaries.js';
 import { orphansOf } from '../tools/running/orphans.js';
-import { PRIMARY_NAME, sentinelsOf, serversOf } from '../tools/sentinel/local.js';
+import { PRIMARY_NAME, serversOf } from '../tools/sentinel/local.js';
+import { addressOfMember } from '../tools/up/moved-nodes.js';
 import { counted, UserError } from '../tools/user-error.js';
 import { currentShell, formatCommand, program } from './cluster/shell-command.js';
 import { DEFAULT_DIR } from './common-options.js';
@@ -43,6 +45,7 @@ import { FILE_NAME } from './deployment/file.js';
 import { foldersFrom, isRepository, projectOf } from './deployment/project.js';
 import { type Deployment, onlyDirectoryOf, selectionOf } from './deployment/selection.js';
 import { straysOf } from './deployment/strays.js';
+import { askExec, CONTROL_VARIABLE, execDeploymentsOf } from './exec/control-client.js';
 import { GIVEN, UsageError } from './subcommand.js';
 import type { Terminal } from './terminal.js';
 
@@ -66,7 +69,7 @@ export async function resolveServer(
   { prefersCluster = false, defaultAddress }: Preferences = {},
 ): Promise<Server> {
   if (named !== null) return withKnownSettings(named, options);
-  const inherited = (prefersCluster && (await execCluster(options))) || execServers(options)[0];
+  const inherited = (prefersCluster && (await execCluster(options))) || (await execServers(options))[0];
   if (inherited !== undefined) return inherited;
   const dir = directoryOf(options, prefersCluster);
   const hasOwn = !hasDefaultDir(options) || selectionOf(options) || existsSync(dir.path) || hasDeployment(dir.path);
@@ -81,7 +84,7 @@ export async function resolveServer(
 /** Returns what the user calls the deployment that `resolveServer` has found without an address. */
 export function nameOfDeployment(options: ServerOptions, prefersCluster: boolean): string {
   const selection = selectionOf(options);
-  if (execServers(options).length > 0) return selection?.names[0] ?? 'exec';
+  if (meansExec(options)) return selection?.names[0] ?? 'exec';
   const { path, displayPath } = directoryOf(options, prefersCluster);
   const deployments = (selection?.deployments ?? []) as readonly Deployment<DirOptions>[];
   return deployments.find((one) => new ClusterDirectory(one.options.dir).path === path)?.name ?? displayPath;
@@ -89,10 +92,27 @@ export function nameOfDeployment(options: ServerOptions, prefersCluster: boolean
 
 /** Returns the ports of that deployment's servers, also of stopped ones, or null if no directory lists them. */
 export function portsOfDeployment(options: ServerOptions, prefersCluster: boolean): number[] | null {
-  if (execServers(options).length > 0) return null;
+  if (meansExec(options)) return null;
   const dir = directoryOf(options, prefersCluster);
   const description = dir.isDevelopment ? null : dir.describe();
   return description && serversOf(description).map(({ port }) => port);
+}
+
+/** Finds a node of the one deployment that a command means, by a name such as node-2. */
+export async function addressOfNode(name: string, options: ServerOptions, root: string): Promise<Address> {
+  const target = meansExec(options) ? null : await localTarget(directoryOf(options), root);
+  const nodes =
+    target?.description.members.map((member) => ({ name: member.name, ...addressOfMember(member) })) ??
+    (await execDeploymentsOf(options))[0]?.nodes ??
+    [];
+  const node = nodes.find((one) => one.name === name);
+  if (node === undefined)
+    throw new UserError(
+      `No node matches ${JSON.stringify(name)}. Choose from ${nodes.map((one) => one.name).join(', ')}`,
+    );
+  // Another project's server may have taken the port of a stopped node.
+  if (target !== null && (await ownerOf([node], target.dir)) === null) throw new UserError(`${name} is not running`);
+  return node;
 }
 
 /** After `down --delete`, nothing shows that a folder had servers of its own. */
@@ -148,8 +168,7 @@ function hasDefaultDir(options: DirOptions): boolean {
 
 /** Returns the development directory if a subcommand that is given `named` uses it, otherwise null. */
 export function developmentOf(named: Server | null, options: ServerOptions): ClusterDirectory | null {
-  const dir =
-    named === null && execServers(options).length === 0 && !selectionOf(options) ? plainDirectoryOf(options) : null;
+  const dir = named === null && !meansExec(options) && !selectionOf(options) ? plainDirectoryOf(options) : null;
   return dir?.isDevelopment ? dir : null;
 }
 
@@ -209,17 +228,25 @@ export function endpointOf(server: Server): Promise<Endpoint> {
   return entryOf(locationOf(server));
 }
 
+/** True if the command means deployments of the surrounding `sextet exec`. */
+export function meansExec(options: ServerOptions): boolean {
+  return chosenAmong(startUrls(), options).length > 0;
+}
+
 /** Returns the deployments of the surrounding `sextet exec`, unless --dir asks for a data directory. */
-export function execServers(options: ServerOptions): Server[] {
-  if (options[GIVEN].has('dir')) return [];
+export async function execServers(options: ServerOptions): Promise<Server[]> {
+  if (!meansExec(options)) return [];
+  return chosenAmong(await inheritedServers(), options).map((server) => withFlags(server, options));
+}
+
+function chosenAmong<T>(deployments: readonly T[], options: ServerOptions): T[] {
+  if (deployments.length === 0 || options[GIVEN].has('dir')) return [];
   const [wanted, names] = [selectionOf(options)?.names ?? [], process.env.SEXTET_EXEC_NAMES?.split(' ') ?? []];
-  return inheritedServers()
-    .filter((_, i) => wanted.length === 0 || wanted.includes(names[i] ?? ''))
-    .map((server) => withFlags(server, options));
+  return deployments.filter((_, i) => wanted.length === 0 || wanted.includes(names[i] ?? ''));
 }
 
 export async function execCluster(options: ServerOptions): Promise<Server | undefined> {
-  for (const server of execServers(options).filter(({ sentinel }) => sentinel === null)) {
+  for (const server of (await execServers(options)).filter(({ sentinel }) => sentinel === null)) {
     const opened = await openServer(await endpointOf(server));
     if (typeof opened === 'string') continue;
     opened.connection.close();
@@ -228,11 +255,17 @@ export async function execCluster(options: ServerOptions): Promise<Server | unde
   return undefined;
 }
 
-function inheritedServers(): Server[] {
-  const { SEXTET_EXEC_URLS: urls = '', SEXTET_EXEC_CA: ca } = process.env;
+function startUrls(): string[] {
+  return process.env.SEXTET_EXEC_URLS?.split(' ').filter(Boolean) ?? [];
+}
+
+async function inheritedServers(): Promise<Server[]> {
+  const ca = process.env.SEXTET_EXEC_CA;
+  // A development server has no control socket, and a sandbox may deny it.
+  const present = process.env[CONTROL_VARIABLE] ? await askExec('urls', {}).catch(ignoreUnavailable) : null;
   const parse = (url: string): Server =>
     parseServer(url, { ...NO_SETTINGS, cacert: (/^rediss/.test(url) && ca) || null });
-  return urls.split(' ').filter(Boolean).map(parse);
+  return (present ?? startUrls()).map(parse);
 }
 
 /** Only flags override the settings of a default server. Variables such as SEXTET_PASSWORD are meant for others. */
@@ -265,7 +298,9 @@ export async function withKnownSettings(server: Server, options: ServerOptions):
 async function execSettingsOf(addresses: readonly Address[]): Promise<ConnectionSettings | null> {
   const areAmong = (nodes: readonly { port: number }[]): boolean =>
     addresses.every(({ port }) => nodes.some((node) => node.port === port));
-  for (const server of inheritedServers().filter(({ settings }) => settings.tls || settings.password !== null)) {
+  for (const server of (await inheritedServers()).filter(
+    ({ settings }) => settings.tls || settings.password !== null,
+  )) {
     if (areAmong(server.addresses)) return server.settings;
     const members = await endpointOf(server)
       .then((entry) => withSurvey(entry, ({ nodes }) => nodes.map(({ member }) => member)))
@@ -321,22 +356,29 @@ function settingsOf({ dir, description }: LocalTarget): ConnectionSettings {
 async function localServer(target: LocalTarget, root: string): Promise<Server> {
   const { dir, description } = target;
   const settings = settingsOf(target);
-  const sentinels = serverAt(
-    sentinelsOf(description).map(({ port }) => ({ host: LOCALHOST, port })),
-    settings,
-  );
+  const sentinels = serverAt(await sentinelsByNews(target), settings);
   if (await ownerOf(sentinels.addresses, dir))
     return { ...sentinels, sentinel: { group: PRIMARY_NAME, login: { user: null, password: settings.password } } };
-  const primaries = await withSurvey(target, primariesOf);
+  const primaries = await requirePrimaries(target, root, ', or give the address of a server');
   const [split] = description.standalone ? describeSplit(primaries.map((one) => ({ ...one, ...one.member }))) : [];
   if (split) throw new UserError(`${split} Until then, name a server with --port.`);
-  if (primaries.length > 0)
-    return serverAt(
-      primaries.map(({ host, member }) => ({ host, port: member.port })),
-      settings,
-    );
-  const up = formatCommand(currentShell(root), 'up', dir.path);
-  throw new UserError(`No primary is running in ${dir.displayPath}. Run "${up}", or give the address of a server.`);
+  return serverAt(
+    primaries.map(({ host, member }) => ({ host, port: member.port })),
+    settings,
+  );
+}
+
+/** Returns at least one primary, in the order of `presentPrimariesOf`. */
+export async function requirePrimaries(target: LocalTarget, root: string, orElse = ''): Promise<ReachableNode[]> {
+  const { dir, description } = target;
+  const primaries = await presentPrimariesOf(target);
+  if (primaries.length > 0) return primaries;
+  const command = (name: string): string => formatCommand(currentShell(root), name, dir.path);
+  throw new UserError(
+    unreachableNodes(dir, description.members).length > 0
+      ? `No primary is reachable in ${dir.displayPath}. Run "${command('fault heal')}"${orElse}.`
+      : `No primary is running in ${dir.displayPath}. Run "${command('up')}"${orElse}.`,
+  );
 }
 
 export async function localTarget(dir: ClusterDirectory, root: string): Promise<LocalTarget> {

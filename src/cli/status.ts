@@ -49,7 +49,7 @@ import { withSentinelStatus } from './sentinel/status.js';
 import { flagOption, type ParsedOptions, type Subcommand } from './subcommand.js';
 import type { Terminal } from './terminal.js';
 import type { Location } from '../tools/net/deployment.js';
-import { faultsAt, faultsIn, healCommandOf } from './fault/in-force.js';
+import { faultsOfTarget, healCommandOf } from './fault/in-force.js';
 
 const OPTIONS = {
   watch: flagOption('--watch', 'keep running and show each change'),
@@ -119,7 +119,7 @@ async function sourcesOf(options: StatusOptions, terminal: Terminal, root: strin
     const target = await targetOf(server, own, root, findEntry);
     return { read: () => readStatus(target, root), upCommand: upCommandOf(target, root) };
   };
-  const servers = named === null ? execServers(options) : [named];
+  const servers = named === null ? await execServers(options) : [named];
   if (servers.length > 0)
     return Promise.all(
       servers.slice(0, options.json || options.watch ? 1 : undefined).map((one) => sourceOf(one, options)),
@@ -189,17 +189,21 @@ function exitCodeOf({ state }: Status): number {
 }
 
 async function readStatus(target: Target, root: string): Promise<Status> {
-  const { lines, dir } = 'dir' in target ? faultsIn(target.dir) : await faultsAt(target.address);
-  const status = await readNodes(target, root);
-  return lines.length === 0 ? status : withFaults(status, lines, healCommandOf(dir, root));
+  const { lines, dir, nodes } = await faultsOfTarget(target);
+  const status = await readNodes(target, root, lines.length > 0);
+  if (lines.length === 0) return status;
+  const names = nodes && { notes: [`Ports: ${nodes.map(({ name, port }) => `${name} ${port}`).join(', ')}.`] };
+  return withFaults({ ...status, ...names }, lines, healCommandOf(dir, root));
 }
 
-async function readNodes(target: Target, root: string): Promise<Status> {
+async function readNodes(target: Target, root: string, hasFaults: boolean): Promise<Status> {
   const status = await withSentinelStatus(target, (servers) => readServers(servers, root));
   if (!('dir' in target)) return status;
   const rest = await restStatusOf(target.dir);
   const nodes = status.nodes.map((node) => ({ ...node, isPaused: !node.line && !!node.pid && isPaused(node.pid) }));
-  const advised = withGuiAdvice(withNodeChanges({ ...status, nodes }, target.dir), localAccessOf(target.dir));
+  const changed = withNodeChanges({ ...status, nodes }, target.dir);
+  // Under a fault, the first primary may not know that it has been replaced.
+  const advised = hasFaults ? changed : withGuiAdvice(changed, localAccessOf(target.dir));
   return withProxy({ ...advised, ...(rest && { rest }) }, await localProxyOf(target.dir));
 }
 

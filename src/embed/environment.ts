@@ -72,11 +72,11 @@ export function serverUrlOf({ password, ...address }: Omit<Reachable, 'url'>, is
 }
 
 /** The URL by which the `sextet` command names a deployment. That of a Sentinel group stays valid after a failover. */
-export function urlOf(target: Deployment | DevServer): string {
+export function urlOf(target: Deployment | DevServer, sentinels?: readonly Address[]): string {
   if (!('sentinels' in target)) return firstServerOf(target).url;
   const password = percentEncoded(target.password ?? '');
   const [login, query] = password === '' ? ['', ''] : [`default:${password}@`, `?sentinel-password=${password}`];
-  return `${target.tls ? 'rediss' : 'redis'}+sentinel://${login}${listOf(target.addresses)}/${target.name}${query}`;
+  return `${target.tls ? 'rediss' : 'redis'}+sentinel://${login}${listOf(sentinels ?? target.addresses)}/${target.name}${query}`;
 }
 
 function firstServerOf(target: Published): Reachable {

@@ -52,7 +52,7 @@ export class Words {
   integer(min = 0, max = Number.MAX_SAFE_INTEGER): number {
     const text = this.text();
     if (!/^\d{1,15}$/.test(text) || Number(text) < min || Number(text) > max)
-      throw new UsageError('value is not an integer or out of range');
+      throw new UsageError(`${JSON.stringify(text.slice(0, 40))} is not an integer or out of range`);
     return Number(text);
   }
 

@@ -75,7 +75,7 @@ local function handle(handler, ok, ...)
 end
 
 local function resumed(...)
-  if (...) == REFUSED then error('attempt to yield across metamethod/C-call boundary', 3) end
+  if (...) == REFUSED then error('attempt to yield across metamethod/C-call boundary', 0) end
   return ...
 end
 
@@ -100,7 +100,7 @@ end
 function threads.running()
   local thread = running()
   while thread and hidden[thread] do thread = hidden[thread] end
-  if thread and hidden[thread] == nil then return thread end
+  return thread and hidden[thread] == nil and thread or nil
 end
 
 -- ── globals ──

@@ -160,8 +160,17 @@ export function layoutDisputesOf(views: readonly View[]): Dispute[] {
   });
 }
 
-function sameRanges(a: readonly SlotRange[], b: readonly SlotRange[]): boolean {
+export function sameRanges(a: readonly SlotRange[], b: readonly SlotRange[]): boolean {
   return a.length === b.length && a.every(({ from, to }, i) => from === b[i]?.from && to === b[i]?.to);
+}
+
+/** Returns the primary among `lines` that has taken over all slots of `former`, which may still claim them. */
+export function successorOf(former: NodeLine, lines: readonly NodeLine[]): NodeLine | undefined {
+  const isNewer = ({ id, role, configEpoch }: NodeLine): boolean =>
+    id !== former.id && role === 'primary' && configEpoch > former.configEpoch;
+  const hasAll = ({ slots }: NodeLine): boolean =>
+    former.slots.every(({ from, to }) => slots.some((range) => range.from <= from && to <= range.to));
+  return former.slots.length === 0 ? undefined : lines.find((line) => isNewer(line) && hasAll(line));
 }
 
 /** Returns the slot ranges that no queried node owns. */

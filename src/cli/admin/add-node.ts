@@ -15,7 +15,7 @@ import { firstFew, UserError } from '../../tools/user-error.js';
 import { currentShell, formatCommand } from '../cluster/shell-command.js';
 import { NO_COLOR_OPTION } from '../common-options.js';
 import { namedServer, parseServer, SERVER_OPTIONS } from '../endpoints.js';
-import { endpointOf, execServers, refuseDevelopment, withKnownSettings } from '../servers.js';
+import { endpointOf, meansExec, refuseDevelopment, withKnownSettings } from '../servers.js';
 import { flagOption, type ParsedOptions, type Subcommand, stringOption, UsageError } from '../subcommand.js';
 import type { Terminal } from '../terminal.js';
 import { withOperator } from './operator.js';
@@ -57,7 +57,7 @@ interface Added {
 async function runAddNode(options: AddNodeOptions, terminal: Terminal, root: string): Promise<number> {
   const [address] = options.args;
   const named = namedServer(options.cluster, options);
-  if (address !== undefined && !NODE_NAME.test(address) && named === null && execServers(options).length === 0)
+  if (address !== undefined && !NODE_NAME.test(address) && named === null && !meansExec(options))
     throw new UsageError('use --cluster to name the cluster that the server at this address should join');
   refuseDevelopment(named, options, root);
   const target = await targetOf(named, options, root);
@@ -162,9 +162,8 @@ function requireRunning(survey: Survey, up: string): void {
   const down = survey.nodes.filter((node) => !isReachable(node));
   const isServed = survey.isStandalone ? primariesOf(survey).length > 0 : survey.slotsCovered === SLOT_COUNT;
   if (down.length === 0 || (isServed && down.every(({ pid }) => pid === null))) return;
-  throw new UserError(
-    `All nodes must be running. Run "${up}" first.\n${firstFew(down.flatMap(({ failure }) => failure ?? []))}`,
-  );
+  const advice = down.some(({ pid }) => pid === null) ? `be running. Run "${up}" first` : 'respond';
+  throw new UserError(`All nodes must ${advice}.\n${firstFew(down.flatMap(({ failure }) => failure ?? []))}`);
 }
 
 function localPrimaryOf(survey: Survey, options: Role): ReachableNode | null {

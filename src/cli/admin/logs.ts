@@ -15,7 +15,7 @@ import { catchStopSignals } from '../cluster/stop-request.js';
 import { NO_COLOR_OPTION } from '../common-options.js';
 import { namedServers, SERVER_OPTIONS, type Server } from '../endpoints.js';
 import { deploymentsOf } from '../deployment/selection.js';
-import { developmentOf, execServers } from '../servers.js';
+import { developmentOf, meansExec } from '../servers.js';
 import { flagOption, integerOption, type ParsedOptions, type Subcommand, withDefault } from '../subcommand.js';
 import type { Terminal } from '../terminal.js';
 import { targetOf } from './target.js';
@@ -66,7 +66,7 @@ async function runLogs(options: LogsOptions, terminal: Terminal, root: string): 
 
 /** Among several deployments, one that has never started or lacks the node is left out. */
 async function allSourcesOf(reference: Server | string | null, options: LogsOptions, root: string): Promise<Source[]> {
-  const isLocal = (reference === null || typeof reference === 'string') && execServers(options).length === 0;
+  const isLocal = (reference === null || typeof reference === 'string') && !meansExec(options);
   const deployments = isLocal ? deploymentsOf(options) : [];
   if (deployments.length < 2) return sourcesOf(reference, options, root);
   const sources = deployments.flatMap(({ name, options: own }) => {

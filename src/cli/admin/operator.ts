@@ -7,6 +7,7 @@ import { isReachable, type Survey, type Target, withSurvey } from '../../tools/a
 import { formatRanges, rangesOf } from '../../tools/plan.js';
 import { counted, UserError } from '../../tools/user-error.js';
 import { catchStopSignals } from '../cluster/stop-request.js';
+import { refusePartitioned } from '../fault/in-force.js';
 import { flagOption } from '../subcommand.js';
 import type { Terminal } from '../terminal.js';
 
@@ -21,12 +22,13 @@ function refuseFixedLayout({ nodes }: Survey): void {
     );
 }
 
-export function withOperator<T>(
+export async function withOperator<T>(
   target: Target,
   terminal: Terminal,
   work: (operator: Operator) => Promise<T>,
   { advice = 'Remove the cause, and then run the command again', allowsEviction = false } = {},
 ): Promise<T> {
+  await refusePartitioned(target);
   // Another command may add or remove a node while this one waits for it.
   const current = (): Target =>
     'dir' in target ? { ...target, description: target.dir.describe() ?? target.description } : target;

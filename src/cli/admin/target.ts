@@ -18,7 +18,7 @@ import {
 import {
   directoryOf,
   endpointOf,
-  execServers,
+  meansExec,
   findOwner,
   localTarget,
   ownerOf,
@@ -40,7 +40,7 @@ export async function targetOf(
   root: string,
   findEntry = entryOf,
 ): Promise<Target> {
-  const dir = named === null && execServers(options).length === 0 ? directoryOf(options, true) : null;
+  const dir = named === null && !meansExec(options) ? directoryOf(options, true) : null;
   if (dir !== null && !dir.isDevelopment) {
     rejectConnectionOptions(options);
     return localTarget(dir, root);

@@ -10,7 +10,7 @@ import { LOCALHOST } from '../../deploy/ports.js';
 import { UserError } from '../../tools/user-error.js';
 import { selecting, selectionOf } from '../deployment/selection.js';
 import { credentialsOf, isAddress, namedServer, parseServer } from '../endpoints.js';
-import { endpointOf, nameOfDeployment, portsOfDeployment, resolveServer } from '../servers.js';
+import { addressOfNode, endpointOf, nameOfDeployment, portsOfDeployment, resolveServer } from '../servers.js';
 import { GIVEN, type ParsedOptions, type Subcommand, UsageError } from '../subcommand.js';
 import type { Terminal } from '../terminal.js';
 import { restoreBytes } from './argument-bytes.js';
@@ -29,7 +29,9 @@ export const cliCommand: Subcommand<typeof OPTIONS> = {
   passesThrough: true,
   asOption(arg, before) {
     if (before.at(-1)?.startsWith('--cluster-weight=') && arg.includes('=')) return `--cluster-weight=${arg}`;
-    return isAddress(arg) && !before.some((word) => ENDS_ADDRESS.test(word)) ? `--url=${arg}` : null;
+    if (before.some((word) => ENDS_ADDRESS.test(word))) return null;
+    if (/^(node|sentinel)-\d+$/.test(arg)) return `--node=${arg}`;
+    return isAddress(arg) ? `--url=${arg}` : null;
   },
   mixesArgs: (before) => before.some((word) => word.startsWith('--cluster=')),
   aliases: ALIASES,
@@ -96,6 +98,15 @@ async function destinationOf(options: CliOptions, root: string): Promise<Destina
   };
 }
 
+async function withAddressOfNode(options: CliOptions, root: string): Promise<CliOptions> {
+  const { node } = options;
+  if (node === null) return options;
+  if (['url', 'host', 'port', 'socket'].some((name) => options[GIVEN].has(name)))
+    throw new UsageError(`give either ${node} or an address`);
+  const url = formatAddress(await addressOfNode(node, options, root));
+  return { ...options, url, [GIVEN]: new Set([...options[GIVEN], 'url']) };
+}
+
 /** With --cluster, a name or --dir replaces the argument NODE. Returns null if the user has given neither. */
 async function clusterNamedIn(options: CliOptions, root: string) {
   const { cluster, args } = options;
@@ -119,7 +130,7 @@ async function runCli(parsed: ParsedOptions<typeof OPTIONS>, terminal: Terminal,
     terminal.print(program.isShim ? `${server}-cli ${version}` : `sextet ${SEXTET_VERSION}`);
     return 0;
   }
-  const options = completeOptions(parsed);
+  const options = await withAddressOfNode(completeOptions(parsed), root);
   const cluster = options.cluster === null ? null : await clusterNamedIn(options, root);
   const destination = { ...(await destinationOf(options, root)), ...(cluster && { credentials: cluster.key }) };
   const settings = await runnerOptionsOf(options, destination, terminal);

@@ -24,12 +24,13 @@ const POSITIVE = { min: 1, max: MAX_INTEGER };
 const SAMPLES = { min: 0, max: MAX_INTEGER };
 
 /** No address follows these options. The arguments of --eval are keys, and `user:1` looks like an address. */
-export const ENDS_ADDRESS = /^--(url|host|port|socket|eval|cluster)=/;
+export const ENDS_ADDRESS = /^--(url|host|port|socket|node|eval|cluster)=/;
 
 export const OPTIONS = {
   ...CLIENT_OPTIONS,
   host: { ...CLIENT_OPTIONS.host, flags: '-h, --host <host>' },
   socket: stringOption('-s, --socket <path>', 'Unix socket of the server'),
+  node: stringOption('--node <name>', 'one node of the deployment; node-2 alone means the same'),
   pass: stringOption('-a, --pass <password>', 'the same as --password', {
     env: 'REDISCLI_AUTH',
     envDisabledBy: ['--password'],

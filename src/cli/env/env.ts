@@ -5,20 +5,17 @@ import { KINDS, type Kind } from '../../deploy/defaults.js';
 import { LOCALHOST } from '../../deploy/ports.js';
 import { createRestEndpoint } from '../../deploy/rest-endpoint.js';
 import { type Published, serverUrlOf } from '../../embed/environment.js';
-import { primariesOf } from '../../tools/admin/operations.js';
-import { withSurvey } from '../../tools/admin/survey.js';
 import { PRIMARY_NAME, sentinelsOf, serversOf } from '../../tools/sentinel/local.js';
 import { ClusterDirectory, type Member } from '../../tools/up/cluster-directory.js';
 import { UserError } from '../../tools/user-error.js';
 import { localRestOf } from '../cluster/local-rest.js';
-import { currentShell, formatCommand } from '../cluster/shell-command.js';
 import { DIR_OPTION, NO_COLOR_OPTION } from '../common-options.js';
 import { kindIn } from '../deployment/layout.js';
 import { serviceIn } from '../deployment/like.js';
 import { deploymentsOf, noDeploymentArgs, selectionOf } from '../deployment/selection.js';
 import { applicationVariables } from '../exec/variables.js';
 import { localProxyOf } from '../proxy/local.js';
-import { directoriesOf, localTarget, mentionStrays, runningDevelopment } from '../servers.js';
+import { directoriesOf, localTarget, mentionStrays, requirePrimaries, runningDevelopment } from '../servers.js';
 import { choiceOption, type ParsedOptions, type Subcommand } from '../subcommand.js';
 import type { Terminal } from '../terminal.js';
 import { FORMATS } from './formats.js';
@@ -116,11 +113,7 @@ async function readDevelopment(dir: ClusterDirectory, root: string): Promise<Run
 async function readDeployment(dir: ClusterDirectory, root: string): Promise<Running> {
   const target = await localTarget(dir, root);
   const { description } = target;
-  const [primary] = await withSurvey(target, primariesOf);
-  if (primary === undefined) {
-    const up = formatCommand(currentShell(root), 'up', dir.path);
-    throw new UserError(`No primary is running in ${dir.displayPath}. Run "${up}".`);
-  }
+  const primary = (await requirePrimaries(target, root))[0]!;
   const { password, tlsFiles } = dir.accessOf(description);
   const { clientHost } = dir;
   const addressOf = ({ host = clientHost, port }: Pick<Member, 'host' | 'port'>) => ({ host, port });

@@ -1,60 +1,21 @@
-/**
- * Lets `sextet fault`, `sextet node` and `sextet status` reach the servers of the surrounding `sextet exec`, also when
- * no server answers on its port. A request and its response are one line of JSON each, on a local socket.
- */
-import { createHash, randomBytes } from 'node:crypto';
+/** Answers the requests of control-client.ts inside `sextet exec`. */
+import { randomBytes } from 'node:crypto';
 import type { Socket } from 'node:net';
-import { createInterface } from 'node:readline';
 import type { Address } from '../../client/address.js';
 import { faultsOf, injectFault, type Member, memberNamed, membersOf } from '../../embed/control/faults.js';
-import type { Deployment } from '../../embed/environment.js';
+import { type Deployment, urlOf } from '../../embed/environment.js';
 import type { EmbeddedServer } from '../../embed/in-process/server.js';
-import type { FaultsInForce } from '../../faults/describe.js';
-import type { Fault } from '../../faults/words.js';
-import { acquireLock, connectToHolder } from '../../tools/running/named-lock.js';
+import { canConnect } from '../../faults/network.js';
+import { acquireLock } from '../../tools/running/named-lock.js';
 import type { NodeAction } from '../../tools/running/node-control.js';
 import { UserError } from '../../tools/user-error.js';
-import { selectionOf } from '../deployment/selection.js';
-import { GIVEN } from '../subcommand.js';
-
-/** Its value is a secret. Other users can see the socket's name, so that has only a hash of it. */
-export const CONTROL_VARIABLE = 'SEXTET_EXEC_CONTROL';
-
-export interface ListedNode extends Address {
-  readonly name: string;
-  readonly id: string | null;
-}
-
-export interface ListedDeployment {
-  /** Its position among those of the `exec`. */
-  readonly index: number;
-  /** The name in sextet.toml. */
-  readonly name: string | null;
-  readonly nodes: readonly ListedNode[];
-  readonly faults: FaultsInForce;
-}
-
-interface Requests {
-  list: { request: object; response: ListedDeployment[] };
-  /** The response is the number of dropped connections. */
-  inject: { request: { readonly index: number; readonly fault: Fault }; response: number };
-  restore: { request: { readonly index: number }; response: null };
-  /** The response is false if the node already was in that state. */
-  control: {
-    request: { readonly index: number; readonly action: NodeAction; readonly node: string };
-    response: boolean;
-  };
-}
+import { type ListedNode, onFirstLine, type Requests, socketNameOf } from './control-client.js';
 
 type Handlers = {
   [Kind in keyof Requests]: (request: Requests[Kind]['request']) => Promise<Requests[Kind]['response']>;
 };
 
 const MAX_REQUEST_BYTES = 1024 * 1024;
-
-function socketNameOf(secret: string): string {
-  return `exec ${createHash('sha256').update(secret).digest('hex')}`;
-}
 
 /** `secret` is the value of `CONTROL_VARIABLE`. */
 export async function serveControl(
@@ -74,6 +35,7 @@ export async function serveControl(
         const { network } = serverAt(i);
         return { index: i, name, nodes: membersOf(network).map(listed), faults: faultsOf(network) };
       }),
+    urls: async () => names.map((_, i) => entryUrlOf(deployments[i]!, serverAt(i))),
     inject: async ({ index, fault }) => (await injectFault(fault, serverAt(index))) ?? 0,
     restore: ({ index }) => deployments[index]!.restore().then(() => null),
     control: ({ index, action, node }) => control(action, memberNamed(serverAt(index).network, node)),
@@ -82,6 +44,18 @@ export async function serveControl(
   const onCaller = (caller: Socket): void => respond(caller, secret, handlers);
   const lock = await acquireLock(socketNameOf(secret), onCaller, { isUnique: true }).catch(() => null);
   return { secret, close: () => lock?.drop() };
+}
+
+/** A cluster is entered through the node that answers and reaches the most others, because it knows the most. */
+function entryUrlOf(deployment: Deployment, { network }: EmbeddedServer): string {
+  const answering = membersOf(network).filter((one) => one.isRunning && !one.isPaused && !one.faults.isUnreachable);
+  const reachOf = ({ name }: Member): number =>
+    answering.filter((other) => canConnect(network.faults, name, other.name)).length;
+  const ranked = answering.sort((a, b) => reachOf(b) - reachOf(a));
+  const rankOf = ({ port }: Address): number => ranked.findIndex((one) => one.port === port) + 1 || ranked.length + 1;
+  const inOrder = <T extends Address>(all: readonly T[]): T[] => [...all].sort((a, b) => rankOf(a) - rankOf(b));
+  if ('nodes' in deployment) return inOrder(deployment.nodes)[0]!.url;
+  return urlOf(deployment, 'sentinels' in deployment ? inOrder(deployment.addresses) : []);
 }
 
 function listed(member: Member): ListedNode {
@@ -114,43 +88,4 @@ function respond(caller: Socket, secret: string, handlers: Handlers): void {
       caller.end(`${JSON.stringify({ error: (error as Error).message })}\n`);
     }
   });
-}
-
-function onFirstLine(socket: Socket, run: (line: string) => void): void {
-  createInterface({ input: socket })
-    .once('line', run)
-    .on('error', () => {}); // the socket's `close` follows
-}
-
-/** Returns the deployments of the surrounding `exec`, unless the options ask for others. */
-export async function execDeploymentsOf(options?: {
-  readonly [GIVEN]: ReadonlySet<string>;
-}): Promise<ListedDeployment[]> {
-  if (!process.env.SEXTET_EXEC_URLS || options?.[GIVEN].has('dir')) return [];
-  const wanted = (options && selectionOf(options)?.names) ?? [];
-  if (!process.env[CONTROL_VARIABLE]) {
-    if (wanted.length > 0) return [];
-    throw new UserError('This command does not work on a development server. Give the --dir of "sextet up"');
-  }
-  return (await askExec('list', {})).filter(({ name }) => wanted.length === 0 || wanted.includes(name ?? ''));
-}
-
-export async function askExec<Kind extends keyof Requests>(
-  kind: Kind,
-  request: Requests[Kind]['request'],
-): Promise<Requests[Kind]['response']> {
-  const secret = process.env[CONTROL_VARIABLE] ?? '';
-  const socket = await connectToHolder(socketNameOf(secret));
-  socket?.write(`${JSON.stringify({ secret, kind, request })}\n`);
-  const line = await new Promise<string | null>((resolve) => {
-    if (socket === null) return resolve(null);
-    onFirstLine(
-      socket.once('close', () => resolve(null)),
-      resolve,
-    );
-  });
-  if (line === null) throw new UserError('Cannot reach the "sextet exec" that started this command. Has it ended?');
-  const { response, error } = JSON.parse(line);
-  if (error !== undefined) throw new UserError(error);
-  return response;
 }

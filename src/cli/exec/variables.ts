@@ -40,7 +40,7 @@ export function execVariables(
     // A command that asks only for the proxy has a client without cluster support.
     ...applicationVariables(deployments, !plan.cluster && wantsProxy(plan), caFile),
     // Other sextet commands read only these, because a REDIS_URL may come from anywhere.
-    SEXTET_EXEC_URLS: deployments.map(urlOf).join(' '),
+    SEXTET_EXEC_URLS: deployments.map((one) => urlOf(one)).join(' '),
     SEXTET_EXEC_NAMES: plans.flatMap(({ name }) => name ?? []).join(' ') || undefined,
     SEXTET_EXEC_CA: caFile,
     SEXTET_EXEC_CONTROL: undefined, // that of an outer `exec`

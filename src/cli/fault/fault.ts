@@ -53,6 +53,8 @@ export const faultCommand: Subcommand<typeof OPTIONS> = {
   run: runFault,
 };
 
+const EFFECTS = ['error', 'delayMs', 'drop', 'reset', 'silence'];
+
 /** Returns null if there are no arguments. */
 function parseFault([first, ...rest]: readonly string[]): Fault | null {
   if (first === undefined) return null;
@@ -64,7 +66,11 @@ function parseFault([first, ...rest]: readonly string[]): Fault | null {
   }
   try {
     const words = new Words(rest.map((word) => Buffer.from(word)));
-    return words.last(row[4](words));
+    const fault = words.last(row[4](words));
+    const disturbance = fault.kind === 'action' && fault.action.kind === 'disturb' ? fault.action.disturbance : null;
+    if (disturbance && !EFFECTS.some((name) => name in disturbance))
+      throw new UsageError('name an effect: error, delay, drop, reset or silence');
+    return fault;
   } catch (error) {
     if (error instanceof UsageError) error.message += `. Usage: sextet fault ${usageIn(row)}`;
     throw error;

@@ -4,14 +4,17 @@ import { describeFaults, withoutPauses } from '../../faults/describe.js';
 import { faultsInForce } from '../../tools/faults/local.js';
 import { deploymentOn } from '../../tools/running/deployments.js';
 import type { ClusterDirectory } from '../../tools/up/cluster-directory.js';
-import { orNull } from '../../tools/user-error.js';
+import type { Target } from '../../tools/admin/survey.js';
+import { orNull, UserError } from '../../tools/user-error.js';
 import { currentShell, formatCommand, program } from '../cluster/shell-command.js';
-import { execDeploymentsOf } from '../exec/control.js';
+import { execDeploymentsOf, type ListedNode } from '../exec/control-client.js';
 
 export interface NamedFaults {
   readonly lines: readonly string[];
   /** Null inside `exec`. */
   readonly dir: ClusterDirectory | null;
+  /** Inside `exec`, where the other output names nodes by their addresses. */
+  readonly nodes?: readonly ListedNode[];
 }
 
 export function faultsIn(dir: ClusterDirectory): NamedFaults {
@@ -26,9 +29,21 @@ export async function faultsAt({ host, port }: Address): Promise<NamedFaults> {
   if (!isLoopback(host)) return none;
   const inherited = await execDeploymentsOf().catch(() => []);
   const own = inherited.find(({ nodes }) => nodes.some((node) => node.port === port));
-  if (own !== undefined) return { lines: describeFaults(withoutPauses(own.faults)), dir: null };
+  if (own !== undefined) return { lines: describeFaults(withoutPauses(own.faults)), dir: null, nodes: own.nodes };
   const dir = deploymentOn(port)?.deployment.dir;
   return dir === undefined ? none : faultsIn(dir);
+}
+
+/** A change of slots, roles or members ends when all nodes agree, so it would wait in vain. */
+export async function refusePartitioned(target: Target): Promise<void> {
+  const { lines } = await faultsOfTarget(target);
+  const fault = lines.find((line) => /^(partition|cut):/.test(line));
+  if (fault !== undefined)
+    throw new UserError(`The nodes cannot all reach each other (${fault}). Run "sextet fault heal" first`);
+}
+
+export async function faultsOfTarget(target: Target): Promise<NamedFaults> {
+  return 'dir' in target ? faultsIn(target.dir) : faultsAt(target.address);
 }
 
 export function healCommandOf(dir: ClusterDirectory | null, root: string): string {

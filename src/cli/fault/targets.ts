@@ -12,7 +12,7 @@ import { addressOfMember } from '../../tools/up/moved-nodes.js';
 import { UserError } from '../../tools/user-error.js';
 import { deploymentsOf, selectionOf } from '../deployment/selection.js';
 import type { ServerOptions } from '../endpoints.js';
-import { askExec, execDeploymentsOf, type ListedDeployment, type ListedNode } from '../exec/control.js';
+import { askExec, execDeploymentsOf, type ListedDeployment, type ListedNode } from '../exec/control-client.js';
 import { directoriesOf, localTarget } from '../servers.js';
 import { type GIVEN, UsageError } from '../subcommand.js';
 import type { Terminal } from '../terminal.js';

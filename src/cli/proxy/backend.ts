@@ -12,7 +12,7 @@ import {
   type ServerOptions,
   usesTls,
 } from '../endpoints.js';
-import { directoryOf, execServers, refuseDevelopment, resolveServer } from '../servers.js';
+import { directoryOf, meansExec, refuseDevelopment, resolveServer } from '../servers.js';
 import { GIVEN, UsageError } from '../subcommand.js';
 
 const SETTING_NAMES = [
@@ -37,7 +37,7 @@ export async function addBackend(config: ProxyConfig, given: ServerOptions, root
   const all = first === undefined ? null : { ...first, addresses: named.flatMap(({ addresses }) => addresses) };
   refuseDevelopment(all, options, root);
   const { addresses, settings } = await resolveServer(all, options, root, { prefersCluster: true });
-  if (all === null && execServers(options).length === 0 && directoryOf(options, true).describe()?.standalone)
+  if (all === null && !meansExec(options) && directoryOf(options, true).describe()?.standalone)
     throw new UserError(
       'The proxy needs a cluster, but this directory has standalone servers. Connect to them directly.',
     );

@@ -35,14 +35,17 @@ export function replicationTopologyOf(servers: readonly ServerInfo[]): Topology 
 }
 
 /** Returns a problem if several servers of a group accept writes. Nothing tells which of them has the right data. */
-export function describeSplit(servers: readonly (ServerInfo & { readonly name: string })[]): string[] {
+export function describeSplit(
+  servers: readonly (ServerInfo & { readonly name: string })[],
+  hasSentinels = false,
+): string[] {
   const primaries = servers.filter(({ info }) => fieldOf(info, 'role') === 'master');
   if (primaries.length < 2) return [];
   const names = primaries.map(({ name, port }) => `${name} (port ${port})`).join(' and ');
-  return [
-    `${names} are primaries, and their data may differ. Choose one, and send REPLICAOF with its address and ` +
-      'CONFIG REWRITE to the others, which discards their data.',
-  ];
+  const outlook = hasSentinels
+    ? 'The sentinels keep the one that they name, and turn the others into its replicas when they reach them'
+    : 'Choose one, and send REPLICAOF with its address and CONFIG REWRITE to the others';
+  return [`${names} are primaries, and their data may differ. ${outlook}, which discards their data.`];
 }
 
 /** Finds a replica's primary by address, or by port and replication ID if the two use different names for the host. */

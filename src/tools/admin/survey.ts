@@ -17,7 +17,7 @@ import { withoutArguments } from '../net/errors.js';
 import { withClusterField } from '../net/server-info.js';
 import { LOCALHOST } from '../../deploy/ports.js';
 import { discoverNodes } from '../running/discovery.js';
-import { serversOf } from '../sentinel/local.js';
+import { sentinelsOf, serversOf } from '../sentinel/local.js';
 import { nameOf, parseView, type View } from '../topology.js';
 import { UserError } from '../user-error.js';
 import { describeSplit, replicationTopologyOf } from './replication-topology.js';
@@ -115,7 +115,9 @@ export async function withSurvey<T>(target: Target, work: (survey: Survey) => Pr
     if ('dir' in target) {
       contacts.push(...(await contactMembers(target)));
       const credentials = { user: null, ...target.dir.loginOf(target.description) };
-      if (target.description.standalone) return await run({ ...(await examine(contacts, true)), credentials });
+      const hasSentinels = sentinelsOf(target.description).length > 0;
+      if (target.description.standalone)
+        return await run({ ...(await examine(contacts, true, hasSentinels)), credentials });
       const leftMembers = membersThatLeft(target.dir, target.description);
       const left = contacts.filter(({ member }) => leftMembers.includes(member));
       const entry = contacts.find((one) => one.connection !== null && !left.includes(one));
@@ -288,13 +290,22 @@ function contactReplication(entry: Endpoint): Promise<Contact[]> {
   });
 }
 
-async function examine(contacts: readonly Contact[], isStandalone: boolean): Promise<Omit<Survey, 'credentials'>> {
+async function examine(
+  contacts: readonly Contact[],
+  isStandalone: boolean,
+  hasSentinels = false,
+): Promise<Omit<Survey, 'credentials'>> {
   const reachable = contacts.flatMap((contact) => {
     const { member, connection } = contact;
     return connection ? [{ ...contact, ...member, connection }] : [];
   });
   const verdict = isStandalone
-    ? { topology: replicationTopologyOf(reachable), open: describeSplit(reachable), views: [], isClusterDown: false }
+    ? {
+        topology: replicationTopologyOf(reachable),
+        open: describeSplit(reachable, hasSentinels),
+        views: [],
+        isClusterDown: false,
+      }
     : await verdictOf(reachable);
   return surveyOf(contacts, verdict, isStandalone);
 }

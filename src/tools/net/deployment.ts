@@ -4,10 +4,11 @@
  */
 import type { Timer } from '../../base/host.js';
 import { type Address, formatAddress, resolveUnknownHost } from '../../client/address.js';
-import { parseClusterNodes } from '../../client/cluster-nodes.js';
+import { type NodeLine, parseClusterNodes } from '../../client/cluster-nodes.js';
 import { parseRedirect } from '../../client/redirect.js';
 import { type Reply, ReplyError } from '../../resp/reply-parser.js';
 import { SLOT_COUNT } from '../../slots/slot-set.js';
+import { successorOf } from '../topology.js';
 import { UserError } from '../user-error.js';
 import { type Batch, encodeCommand } from './batch.js';
 import { type ClientHost, REAL_HOST, sleep } from './client-host.js';
@@ -135,7 +136,7 @@ export class Deployment {
   }
 
   /** Asks again which nodes are primaries. */
-  async refresh(): Promise<void> {
+  async refresh(mayChangeSeed = true): Promise<void> {
     if (!this.isCluster) {
       const primary = this.location.sentinel === null ? this.seed : await this.askSentinel();
       this.primaries = [primary];
@@ -154,23 +155,29 @@ export class Deployment {
       throw new Interrupted(`The cluster of ${formatAddress(this.seed)} has hash slots that no node serves.`);
     this.nodes = [...nodes];
     const owners = [...new Set(this.owners as Address[])];
-    this.primaries = [...new Set([...owners, ...(await this.findImporters(owners))])].sort((a, b) =>
+    const replies = await Promise.all(owners.map(async (owner) => (await this.link(owner)).ask('CLUSTER', 'NODES')));
+    this.hidesMigrations = replies.some((reply) => reply instanceof ReplyError);
+    const views = replies.map((reply) => parseClusterNodes(String(reply)));
+    const selves = views.flatMap((lines) => lines.filter(({ flags }) => flags.includes('myself')));
+    // On the minority's side of a partition, the seed still names a primary whose data is outdated.
+    const informed = owners[views.findIndex((lines) => selves.some((self) => successorOf(self, lines)))];
+    if (informed !== undefined) {
+      if (!mayChangeSeed) throw new Interrupted(`The nodes of ${formatAddress(informed)} disagree on their primaries.`);
+      this.seed = informed;
+      return this.refresh(false);
+    }
+    this.primaries = [...new Set([...owners, ...this.findImporters(selves, views.flat())])].sort((a, b) =>
       formatAddress(a).localeCompare(formatAddress(b)),
     );
   }
 
   /** Returns the nodes that have keys but no slot, because their first slot is still being migrated. */
-  private async findImporters(owners: readonly Address[]): Promise<Address[]> {
-    const replies = await Promise.all(owners.map(async (owner) => (await this.link(owner)).ask('CLUSTER', 'NODES')));
-    this.hidesMigrations = replies.some((reply) => reply instanceof ReplyError);
-    const views = replies.map((reply) => parseClusterNodes(String(reply)));
-    const selves = views.flatMap((lines) => lines.filter(({ flags }) => flags.includes('myself')));
+  private findImporters(selves: readonly NodeLine[], lines: readonly NodeLine[]): Address[] {
     const importers = new Set(selves.flatMap(({ moves }) => moves.map(({ peerId }) => peerId)));
     this.isMigrating = importers.size > 0;
     this.epochs = selves.map(({ configEpoch }) => configEpoch).join();
     for (const { id } of selves) importers.delete(id);
-    return views
-      .flat()
+    return lines
       .filter(({ id, role, flags }) => importers.has(id) && role === 'primary' && !flags.includes('fail'))
       .map(({ host, port }) => this.addressOf(host, port));
   }

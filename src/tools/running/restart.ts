@@ -27,7 +27,7 @@ export async function claimOrDelegate(
   if (!only) await resumePaused(clusterDir, progress);
   let timer: NodeJS.Timeout | undefined;
   const reportWaiting = (pid: number) => {
-    timer ??= setTimeout(() => progress.step(`waiting for another "sextet up" (pid ${pid})`), SILENT_WAIT_MS);
+    timer ??= setTimeout(() => progress.step(`waiting for "sextet up" (pid ${pid})`), SILENT_WAIT_MS);
   };
   try {
     for (let attempts = 1; ; attempts++) {

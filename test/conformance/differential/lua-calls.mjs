@@ -165,6 +165,7 @@ const PROTECTED = [
   "function() error('deep', 2) end",
   'function(...) return pcall(function(...) return pcall(...) end, ...) end',
   'function() return coroutine.running() == outer end',
+  'function() return type(coroutine.running()) end',
   'function() return unpack({}, 1, 300) end',
   'setmetatable({}, {__call = function(_, ...) return ... end})',
   'math.floor',

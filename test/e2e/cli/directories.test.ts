@@ -116,6 +116,7 @@ const COMMANDS = {
   'failover @ node-1':              { development: SINGLE, sentinel: MANAGED, running: /^1 .*replica/, stopped: DOWN },
   'rebalance @':                    { development: SINGLE, cluster: /^0 .*balanced/, running: NO_SLOTS, stopped: DOWN },
   'node resume nobody @':           { development: OF_DEV, up: NO_NODE },
+  'fault @ heal all':               { development: OF_DEV, up: /^0 No faults are in force/ },
   'check-rdb DIR':                  { any: NO_FILE },
   'check-aof DIR':                  { any: NO_FILE },
   'rdb DIR':                        { development: /^1 .*(of a development server.*backup --dir|No such file)/s,

@@ -117,6 +117,22 @@ test('replies of single nodes name them, and what cannot cover a cluster is refu
   expect((await cli('--cluster call main DBSIZE')).out.match(/: 1$/gm)).toHaveLength(3);
 });
 
+test('a command on all keys exits with 1 while a slot moves', async () => {
+  const { cli, nodes } = up('primaries = 3\nreplicas = 0');
+  const [first, second] = nodes('primary');
+  await cli('main MSET a 1 b 2 c 3');
+  const moving = { code: 1, err: expect.stringContaining('are changing their owner') };
+  expect(await cli(`main ${first!.name} --csv CLUSTER SETSLOT 3300 MIGRATING ${second!.id}`)).toMatchObject({
+    code: 0,
+  });
+  for (const line of ['DBSIZE', 'KEYS *', '--scan', '--bigkeys', 'FLUSHALL'])
+    expect(await cli(`main ${line}`), line).toMatchObject(moving);
+  await cli(`${first!.name} CLUSTER SETSLOT 3300 STABLE`);
+  expect(await cli('main DBSIZE')).toEqual({ code: 0, out: '0\n', err: '' });
+  expect(await cli('main node-9 DBSIZE')).toMatchObject({ code: 1, err: expect.stringContaining('No node matches') });
+  expect((await cli('main', `EVAL "return redis.call('keys', KEYS[1])" 1 *`)).err).toContain('its KEYS sees only');
+});
+
 test('a command that misses a node names it, and exits with 1', async () => {
   const { project, cli, nodes } = up('primaries = 3\nreplicas = 0');
   const [first, , last] = nodes('primary');

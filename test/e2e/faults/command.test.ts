@@ -43,6 +43,55 @@ onLinux('status and doctor name each fault, and heal, reset and down end them', 
   expect(faultsOf(project)).toEqual([]);
 });
 
+onLinux('in a split brain, the commands use the new primary, or refuse at once', async () => {
+  const project = new Project();
+  project.ok('up --detach --port 0 --config cluster-node-timeout=120000');
+  const [former, second, third, successor] = project.status().nodes;
+  project.ok('fault partition node-1');
+  await callOnce(successor.port, 'CLUSTER', 'FAILOVER', 'TAKEOVER');
+  for (const { port } of [second, third])
+    await expect
+      .poll(async () => String(await callOnce(port, 'GET', 'b').catch(String)))
+      .toContain(`:${successor.port}`);
+  await callOnce(successor.port, 'SET', 'b', 'new');
+  expect(project.ok('cli -c GET b')).toBe('new');
+  expect(project.ok('env')).not.toMatch(new RegExp(`REDIS_URL=.*:${former.port}`));
+  expect(project.ok('backup first')).toContain('Saved 1 key');
+  expect(project.ok(`backup ${former.port} second`)).toContain('Saved 1 key');
+  for (const line of ['failover node-5', 'rebalance', 'add-node', 'remove-node node-6'])
+    expect(project.run(line)).toMatchObject({ code: 1, err: expect.stringContaining('Run "sextet fault heal" first') });
+  expect(project.status().nodes).toHaveLength(6);
+});
+
+onLinux('in a Sentinel group with two primaries, the newest configuration counts', async () => {
+  const project = new Project();
+  project.ok('up --detach --port 0 --sentinel --replicas 1');
+  const { nodes, sentinels } = project.status();
+  const last = Number(sentinels[2].address.split(':')[1]);
+  project.ok('fault partition node-1,sentinel-1');
+  await expect
+    .poll(() => callOnce(last, 'SENTINEL', 'FAILOVER', 'mymaster').catch(String), { timeout: 30_000 })
+    .toBe('OK');
+  await expect.poll(() => project.ok('env'), { timeout: 30_000 }).toMatch(new RegExp(`REDIS_URL=.*:${nodes[1].port}`));
+  project.ok('cli SET key new');
+  expect(await callOnce(nodes[1].port, 'EXISTS', 'key')).toBe(1);
+  expect(project.run('status').out).toContain('The sentinels keep the one that they name');
+});
+
+onLinux('inside exec, the commands find a deployment whose first node has moved or is unreachable', () => {
+  const project = new Project();
+  project.write('[cache]\nstandalone = true\n[main]\ncluster = true\n');
+  const script = `
+    s() { "${process.execPath}" "${CLI_PATH}" "$@" 2>&1; }
+    s node restart cache node-1 --port 0 > /dev/null
+    s cli cache PING
+    s fault main unreachable node-1 > /dev/null
+    s status main`;
+  project.write(script, 'story.sh');
+  const { out } = project.run('exec -- sh story.sh');
+  expect(out).toMatch(/^PONG\n.*10923 of 16384 slots.*Ports: node-1 \d+, node-2 \d+/s);
+});
+
 onLinux('a reboot ends a partition, and a node ignores the file of another user', async () => {
   const project = new Project();
   project.ok('up --detach --port 0 --standalone --replicas 1');
@@ -69,6 +118,8 @@ onLinux('a reboot ends a partition, and a node ignores the file of another user'
 test.each([
   ['partiton node-1', 'Did you mean partition?'],
   ['slow', 'Usage: sextet fault slow <milliseconds>'],
+  ['slow 200ms', '"200ms" is not an integer'],
+  ['disturb GET times 2', 'name an effect'],
   ['slow 10 jitter 20', 'must not exceed'],
   ['slow 10 peer node-1', 'PEER needs NODE'],
   ['disturb GET times 0', 'out of range'],

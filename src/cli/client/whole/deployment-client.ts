@@ -14,7 +14,7 @@ import type { Terminal } from '../../terminal.js';
 import type { CommandRunner } from '../command-runner.js';
 import { callOwner, randomKey, scan, setOperation, split } from './keys.js';
 import { describeFailures, Nodes, OWN_REQUESTS, reasonOf, type Target } from './nodes.js';
-import { type ByNode, outcomeOf } from './outcome.js';
+import { type ByNode, outcomeOf, repliesByNode } from './outcome.js';
 import { runRoutedPipe } from './pipe.js';
 import { type Placement, place } from './placement.js';
 import { Sampler } from './sampler.js';
@@ -28,6 +28,8 @@ export type Outcome = TypedReply | ByNode | { follow(runner: CommandRunner): Pro
 /** A longer argument is a value, and a JavaScript string could not hold the longest ones. */
 const MAX_WORD_BYTES = 16 << 20;
 
+const ON_ALL_KEYS = /^(KEYS|DBSIZE|FLUSHALL|FLUSHDB)$/;
+
 export function openDeployment(home: ClientSession, target: Target, terminal: Terminal): DeploymentClient {
   return new DeploymentClient(new Nodes(home, target), (text) => terminal.printError(text));
 }
@@ -39,6 +41,7 @@ export class DeploymentClient {
   private readonly transaction: Transaction;
   private readonly sampler: Sampler;
   private hasWarnedOfScripts = false;
+  private lastScript: string | undefined;
 
   constructor(
     readonly nodes: Nodes,
@@ -121,7 +124,12 @@ export class DeploymentClient {
     if (members.length <= 1) return callOwner(nodes, members[0]?.slots[0]?.from ?? -1, args);
     if ('policy' in placement && placement.to.startsWith('all-')) {
       if (placement.policy === 'randomkey') return randomKey(nodes, members, args);
-      return outcomeOf(words, placement.policy, await nodes.callEach(members, args));
+      const attempts = await nodes.callEach(members, args);
+      const name = words[0]?.toUpperCase() ?? '';
+      const outcome = outcomeOf(words, placement.policy, attempts);
+      const isWhole = ON_ALL_KEYS.test(name) && !('byNode' in outcome) && outcome.type !== 'error';
+      const failure = isWhole ? await nodes.describeMoves(name, members) : null;
+      return failure === null ? outcome : { byNode: repliesByNode(attempts), failure };
     }
     if (placement.to === 'stream') return { follow: (runner) => new Streams(nodes, args, runner).follow() };
     if (placement.to === 'scan' && args.length > 1) return scan(nodes, members, args);
@@ -161,8 +169,18 @@ export class DeploymentClient {
 
   private place(name: string, words: readonly string[]): Placement {
     const placement = place(this.catalog, words, this.hasTips.get(name) === true);
+    if (placement.to === 'slot' && name.startsWith('eval')) this.warnOfKeyspaceUse(words);
     const hasKeys = /^(slot|split|set-operation|nowhere)$/.test(placement.to);
     return hasKeys && this.isStandalone ? { to: 'slot', slot: -1 } : placement;
+  }
+
+  /** A script with keys is not refused, because its pattern may have their hash tag. */
+  private warnOfKeyspaceUse(words: readonly string[]): void {
+    if (words[1] === this.lastScript || (this.nodes.topology?.primaries.length ?? 0) < 2) return;
+    this.lastScript = words[1];
+    const used = keyspaceCommandIn(words);
+    if (used !== null)
+      this.warn(`Warning: the script runs on the owner of its keys, so its ${used} sees only that node.`);
   }
 
   /** Asks for one command at a time, because the whole table would delay every start. */
@@ -224,13 +242,15 @@ export class DeploymentClient {
     const failures: [Member, string][] = [];
     for (const node of primaries) {
       try {
-        if (!(await visit(await this.nodes.connect(node)))) break;
+        if (await visit(await this.nodes.connect(node))) continue;
+        return failures.length === 0 ? null : describeFailures(what, primaries.length, failures);
       } catch (error) {
         if (!(error instanceof UserError) || primaries.length === 1) throw error;
         failures.push([node, reasonOf(error)]);
       }
     }
-    return failures.length === 0 ? null : describeFailures(what, primaries.length, failures);
+    const moves = primaries.length > 1 ? await this.nodes.describeMoves(what, primaries) : null;
+    return moves ?? (failures.length === 0 ? null : describeFailures(what, primaries.length, failures));
   }
 
   /** Returns the exit code, or null without reading the input if it can go to the only node unchanged. */

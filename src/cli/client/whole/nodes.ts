@@ -4,6 +4,7 @@
  */
 import { SERVICE_FIELD } from '../../../base/services/own-connection.js';
 import { type Address, formatAddress } from '../../../client/address.js';
+import { parseClusterNodes } from '../../../client/cluster-nodes.js';
 import { parseInfo } from '../../../client/info.js';
 import type { ClientSession } from '../../../tools/client/client-session.js';
 import { type Args, ConnectError, ConnectionLostError } from '../../../tools/client/reply-stream.js';
@@ -11,6 +12,7 @@ import { errorTextOf, pairsOf, type TypedReply } from '../../../tools/client/typ
 import { acceptsConnections } from '../../../tools/net/access.js';
 import { labelOf } from '../../../tools/net/client-host.js';
 import type { Tls } from '../../../tools/tls/secure.js';
+import { sameRanges, successorOf } from '../../../tools/topology.js';
 import { UserError } from '../../../tools/user-error.js';
 import { within } from '../../../tools/wait.js';
 import { clusterOf, type Member, memberAt, replicationGroupOf, singleServer, type Topology } from './topology.js';
@@ -108,6 +110,28 @@ export class Nodes {
     const topology = await this.refresh();
     if (topology.refusal === null) return topology;
     throw new UserError(`Cannot list the nodes of ${this.target.name}: ${topology.refusal}`);
+  }
+
+  /**
+   * Call it after work that has visited `primaries` one by one. Returns a message if a key may have passed between two
+   * of them meanwhile, or if one has been replaced.
+   */
+  async describeMoves(what: string, primaries: readonly Member[]): Promise<string | null> {
+    const attempts = await Promise.all(
+      primaries.map((node) => this.attempt(node, (session) => this.inspect(session, OWN_REQUESTS.nodes))),
+    );
+    const views = attempts.map(({ reply }) =>
+      reply?.type === 'error' ? [] : parseClusterNodes(`${reply?.bytes ?? ''}`),
+    );
+    const hasMoved = views.some((lines, i) => {
+      const own = lines.find(({ flags }) => flags.includes('myself'));
+      if (own === undefined) return false;
+      return own.moves.length > 0 || !sameRanges(own.slots, primaries[i]!.slots) || successorOf(own, views.flat());
+    });
+    return hasMoved
+      ? `${what} may have missed or repeated keys, because slots of ${this.target.name} are changing their owner. ` +
+          'Run it again when "sextet status" reports no problem.'
+      : null;
   }
 
   /** During a failover no primary can be found, but the deployment is still there. */

@@ -13,9 +13,7 @@ export interface ByNode {
 /** A sum or a list that lacks a node would look complete, so a partial success is always printed by node. */
 export function outcomeOf(words: readonly string[], policy: string, attempts: readonly Attempt[]): TypedReply | ByNode {
   const replies = attempts.flatMap(({ reply }) => reply ?? []);
-  const byNode = attempts.flatMap(({ node, reply }) =>
-    reply && reply.type !== 'error' ? [{ node: node.label, reply }] : [],
-  );
+  const byNode = repliesByNode(attempts);
   const [first] = replies;
   const isComplete = replies.length === attempts.length;
   if (first && attempts.length === 1) return first;
@@ -37,6 +35,10 @@ export function outcomeOf(words: readonly string[], policy: string, attempts: re
     default:
       return decodeReply(combine(policy, replies.map(encodeReply)));
   }
+}
+
+export function repliesByNode(attempts: readonly Attempt[]): NodeReply[] {
+  return attempts.flatMap(({ node, reply }) => (reply && reply.type !== 'error' ? [{ node: node.label, reply }] : []));
 }
 
 function describeAttempts(words: readonly string[], attempts: readonly Attempt[]): string {
