@@ -14,6 +14,7 @@ const ON_DEMAND = {
   grader: /^grader-/,
   editor: /^code-editor-/,
   rules: /^rule-sources-/,
+  live: /^live-backend-/,
 };
 
 /** Returns the bytes that every visit downloads, and the bytes of each part that is loaded on demand. */

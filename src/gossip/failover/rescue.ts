@@ -157,6 +157,7 @@ export function onResyncOffered(state: ClusterState, offer: ResyncOffer, ctx: St
   // restarted, that data is the shard's only copy.
   const dataAt = Math.max(state.replicatedAt, state.demotedAt, state.me.createdAt);
   state.rescue = { since: ctx.now, keysHeld: verdict.keysHeld, dataAt };
-  const message = `Primary ${verdict.primaryId} restarted without data. Keeping ${verdict.keysHeld} keys`;
+  const event = state.syncedWith === verdict.primaryId ? 'restarted' : 'took over or restarted';
+  const message = `Primary ${verdict.primaryId} ${event} without data. Keeping ${verdict.keysHeld} keys`;
   ctx.log('warning', `${message} and starting a failover.`);
 }

@@ -1,7 +1,4 @@
 /** Plays every lesson in a browser, answers its question, and compares the run with the same run under Node.js. */
-import { readdirSync, readFileSync } from 'node:fs';
-import { join } from 'node:path';
-import { gzipSync } from 'node:zlib';
 import type { Page } from 'playwright-core';
 import { beforeAll, expect, test } from 'vitest';
 import { labSizes } from '../../../scripts/lab-sizes.mjs';
@@ -34,12 +31,7 @@ async function answer(page: Page, [action, ...more]: readonly Action[]): Promise
 
 test('the files that the lessons need stay within the download limit', () => {
   const { initial, onDemand } = labSizes();
-  // `initial` includes this file, which only the page of a live cluster downloads.
-  const assets = join(import.meta.dirname, '../../../dist/lab/assets');
-  const live = gzipSync(
-    readFileSync(join(assets, readdirSync(assets).find((name) => name.startsWith('live-backend-'))!)),
-  );
-  expect(initial - live.length + onDemand.sentinel + onDemand.proxy + onDemand.docs).toBeLessThan(MAX_DOWNLOAD_BYTES);
+  expect(initial + onDemand.sentinel + onDemand.proxy + onDemand.docs).toBeLessThan(MAX_DOWNLOAD_BYTES);
 });
 
 inBrowser('lessons in the browser', (lab) => {
