@@ -66,7 +66,19 @@ function comparableRequests(sent, { text, isMeasured }) {
   const withoutTlsProbe = text.includes('--insecure') ? sent.replace(/^PING\r\n/, '') : sent;
   const withoutPipeMarker = withoutTlsProbe.replace(/(?<=\r\nECHO\r\n).*/s, '');
   const requests = withoutPipeMarker.split(/(?=\*\d+\r\n\$)/).filter((one) => !NEEDLESS_REQUEST.test(one));
-  return (isMeasured ? [...new Set(requests)] : requests).join('');
+  const comparable = choosesPageSize(text) ? requests.map(withoutPageSize) : requests;
+  return (isMeasured ? [...new Set(comparable)] : comparable).join('');
+}
+
+/** The shim scans in larger pages, unless the user has set their size or a pause between them. */
+function choosesPageSize(text) {
+  const interval = [...text.matchAll(/(?:^| )-i (\S+)/g)].at(-1)?.[1];
+  return !text.includes('--count') && !(Number.parseFloat(interval) > 0);
+}
+
+function withoutPageSize(request) {
+  const [, count, rest] = /^\*(\d+)(\r\n\$4\r\nSCAN\r\n.*)\$5\r\nCOUNT\r\n\$\d+\r\n\d+\r\n$/s.exec(request) ?? [];
+  return count === undefined ? request : `*${count - 2}${rest}`;
 }
 
 /** Leaves out the sentences for people, which have our own wording. */

@@ -35,7 +35,7 @@ while time.monotonic() < deadline:
         if deadline != math.inf:
             print("recovered")
             sys.exit(0)
-    except Exception as error:
+    except Exception as error:  # noqa: BLE001 - affected versions raise errors of many kinds
         last_error = repr(error)
     time.sleep(0.1)
 read(connect())
