@@ -86,6 +86,7 @@ const WITHOUT_SERVER = [
   'reset',
   'env',
   'node',
+  'fault',
   'exec',
   'race',
   'shims',
