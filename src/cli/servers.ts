@@ -25,7 +25,7 @@ import { LOCALHOST } from '../deploy/ports.js';
 import { deploymentOn, hasDeployment } from '../tools/running/deployments.js';
 import { discoverNodes, isRunning } from '../tools/running/discovery.js';
 import { unreachableNodes } from '../tools/faults/in-force.js';
-import { presentPrimariesOf, sentinelsByNews } from '../tools/running/present-primaries.js';
+import { presentPrimariesOf, sentinelsByEpoch } from '../tools/running/present-primaries.js';
 import { orphansOf } from '../tools/running/orphans.js';
 import { PRIMARY_NAME, serversOf } from '../tools/sentinel/local.js';
 import { addressOfMember } from '../tools/up/moved-nodes.js';
@@ -356,7 +356,7 @@ function settingsOf({ dir, description }: LocalTarget): ConnectionSettings {
 async function localServer(target: LocalTarget, root: string): Promise<Server> {
   const { dir, description } = target;
   const settings = settingsOf(target);
-  const sentinels = serverAt(await sentinelsByNews(target), settings);
+  const sentinels = serverAt(await sentinelsByEpoch(target), settings);
   if (await ownerOf(sentinels.addresses, dir))
     return { ...sentinels, sentinel: { group: PRIMARY_NAME, login: { user: null, password: settings.password } } };
   const primaries = await requirePrimaries(target, root, ', or give the address of a server');

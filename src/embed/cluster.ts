@@ -807,8 +807,8 @@ export abstract class TestCluster<N extends TestClusterNode = TestClusterNode> i
 
 function requireActive<N extends TestClusterNode>(node: N): N {
   if (node.isActive) return node;
-  const [state, cure] = node.downState;
-  throw new SextetError('NOT_RUNNING', `The server at ${node.address} is ${state}. Call ${cure} first.`);
+  const [state, remedy] = node.downState;
+  throw new SextetError('NOT_RUNNING', `The server at ${node.address} is ${state}. Call ${remedy} first.`);
 }
 
 export function slotOf(key: Key): number {

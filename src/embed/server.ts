@@ -221,7 +221,7 @@ export abstract class TestServer<I extends Instance = Instance> implements Serve
   }
 
   /** Why the server is not active, and the call that changes that. */
-  get downState(): readonly [state: string, cure: string] {
+  get downState(): readonly [state: string, remedy: string] {
     if (this.instance === null) return ['not running', 'restart()'];
     return this.instance.isPaused ? ['paused', 'resume()'] : ['unreachable', 'heal()'];
   }
@@ -599,8 +599,8 @@ export abstract class TestServer<I extends Instance = Instance> implements Serve
 
   async capture(): Promise<NodeSnapshot> {
     if (this.running.isPaused || this.running.isUnreachable) {
-      const [state, cure] = this.downState;
-      throw new SextetError('UNSUPPORTED', `Cannot take a snapshot while ${this.address} is ${state}. Call ${cure}.`);
+      const [state, remedy] = this.downState;
+      throw new SextetError('UNSUPPORTED', `Cannot take a snapshot while ${this.address} is ${state}. Call ${remedy}.`);
     }
     const limits: CommandArgs[] = [];
     const { recorder } = this.running;

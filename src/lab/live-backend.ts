@@ -97,7 +97,7 @@ export class LiveBackend implements Backend {
     const actions: ActionKind[] = ['kill', 'failover', 'move', 'type', 'visit'];
     if (deployment) actions.push('start');
     if (deployment?.canPause) actions.push('pause', 'resume');
-    if (deployment?.canFaultLinks) actions.push('cut', 'mend', 'delay');
+    if (deployment?.supportsNetworkFaults) actions.push('cut', 'mend', 'delay');
     return { time: false, packets: false, actions };
   }
 
@@ -134,8 +134,8 @@ export class LiveBackend implements Backend {
   async perform(actions: readonly LiveAction[]): Promise<boolean> {
     const questions = new Set(actions.map((action) => questionOf(action, this.capabilities)));
     if (!this.transport.confirm([...questions].join('\n'))) return false;
-    const deed = actions.map((action) => (action.kind === 'heal' ? action.kind : actionText(action))).join('\n');
-    const request = { page: this.page, deed };
+    const lines = actions.map((action) => (action.kind === 'heal' ? action.kind : actionText(action)));
+    const request = { page: this.page, actions: lines.join('\n') };
     const send = async (): Promise<boolean> => (await this.post(request)) === true;
     const [first] = actions;
     if (first?.kind !== 'type') return send();

@@ -1,9 +1,9 @@
 /**
  * The HTTP API through which the lab's page observes and controls a running cluster.
  *
- *   GET  live?key=…                          streams views of the cluster as server-sent events, with an ID of the page
- *   POST live?key=…  {"page": …, "deed": …}  performs actions, one a line, encoded as in a lab link, or `heal`
- *   POST live?key=…  {"question": …}         returns the explanation of a cluster, node or slot
+ *   GET  live?key=…                             streams views of the cluster and the page's ID, as server-sent events
+ *   POST live?key=…  {"page": …, "actions": …}  performs one action per line: `heal`, or one encoded as in a lab link
+ *   POST live?key=…  {"question": …}            returns the explanation of a cluster, node or slot
  *
  * A page's ID and its consoles last as long as its stream.
  *
@@ -61,7 +61,7 @@ export class LiveApi implements RouteHandler {
     try {
       if ('question' in body) return { answer: await this.watch.ask(body.question) };
       const actions: LiveAction[] = [];
-      for (const text of body.deed.split('\n')) {
+      for (const text of body.actions.split('\n')) {
         const action = text === 'heal' ? ({ kind: text } as const) : readAction(text);
         if ('wrong' in action) return { problem: action.wrong };
         actions.push(action);
@@ -76,7 +76,7 @@ export class LiveApi implements RouteHandler {
   }
 }
 
-type LiveRequest = { readonly page: string; readonly deed: string } | { readonly question: Question };
+type LiveRequest = { readonly page: string; readonly actions: string } | { readonly question: Question };
 
 async function read(request: IncomingMessage): Promise<LiveRequest | null> {
   let text = '';
@@ -93,8 +93,8 @@ async function read(request: IncomingMessage): Promise<LiveRequest | null> {
 
 function parseRequest(body: unknown): LiveRequest | null {
   if (!isObject(body)) return null;
-  const { page, deed, question } = body;
-  if (typeof deed === 'string') return { page: typeof page === 'string' ? page : '', deed };
+  const { page, actions, question } = body;
+  if (typeof actions === 'string') return { page: typeof page === 'string' ? page : '', actions };
   if (!isObject(question) || typeof question.node !== 'string') return null;
   const { about, node, other, slot } = question;
   if (about === 'cluster') return { question: { about, node } };

@@ -14,7 +14,7 @@ export interface LiveReport {
 export interface LiveDeployment {
   readonly canPause: boolean;
   /** False if the nodes are not sextet's. */
-  readonly canFaultLinks: boolean;
+  readonly supportsNetworkFaults: boolean;
   /** The faults in force that neither a link nor a process shows, in the words of `sextet fault`. */
   readonly otherFaults: readonly string[];
 }

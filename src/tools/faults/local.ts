@@ -99,7 +99,7 @@ async function applyChange(
   try {
     if (fault.kind === 'heal' && fault.isAll)
       for (const { pid, isPaused } of nodesOf(dir)) if (isPaused && pid !== null) await setPaused(pid, false);
-    const nodes = await (fault.kind === 'heal' ? nodesOf(dir).map(unlessDeaf) : receiversOf(dir, fault));
+    const nodes = await (fault.kind === 'heal' ? nodesOf(dir).map(asStoppedIfUnsupported) : receiversOf(dir, fault));
     const all = nodes.map(({ member }) => member);
     const members = networkMembersOf(dir, all);
     const { network, actionsOf } = changeFor(networkFaultsOf(dir, all), nodes);
@@ -147,7 +147,7 @@ function takesFaults({ home, pid }: Node): boolean {
 }
 
 /** A process that cannot take faults has none to end. */
-function unlessDeaf(node: Node): Node {
+function asStoppedIfUnsupported(node: Node): Node {
   return takesFaults(node) ? node : { ...node, pid: null };
 }
 
@@ -163,10 +163,10 @@ async function receiversOf(dir: ClusterDirectory, fault: InjectedFault): Promise
     nodes.flatMap(({ member, pid }) => (pid === null ? member : [])),
   );
   await until(async () => nodes.every(takesFaults) || null, START_POLLING);
-  const deaf = nodes.find((node) => !takesFaults(node));
-  if (deaf === undefined) return nodes;
+  const unsupported = nodes.find((node) => !takesFaults(node));
+  if (unsupported === undefined) return nodes;
   throw new UserError(
-    `${deaf.label} cannot take faults, because it is not a sextet server of this version. ` +
+    `${unsupported.label} cannot take faults, because it is not a sextet server of this version. ` +
       'Run "sextet down" and "sextet up", without SEXTET_SERVER_BIN',
   );
 }

@@ -14,7 +14,7 @@ export async function presentPrimariesOf(target: LocalTarget): Promise<Reachable
   const survey = await withSurvey(target, (found) => found);
   const primaries = primariesOf(survey);
   if (survey.isStandalone) {
-    const view = primaries.length > 1 ? (await reportsByNews(target))[0]?.views[0] : undefined;
+    const view = primaries.length > 1 ? (await reportsByEpoch(target))[0]?.views[0] : undefined;
     const named = primaries.filter(({ member }) => view && member.port === listedAddressOf(view.primary).port);
     return named.length > 0 ? named : primaries;
   }
@@ -27,15 +27,15 @@ export async function presentPrimariesOf(target: LocalTarget): Promise<Reachable
 }
 
 /** Returns the sentinels' addresses. Under a fault, those that know of the latest failover come first. */
-export async function sentinelsByNews(target: LocalTarget): Promise<Address[]> {
+export async function sentinelsByEpoch(target: LocalTarget): Promise<Address[]> {
   const all = sentinelsOf(target.description).map(addressOfMember);
-  const reports = all.length > 0 && isSeparated(target.dir) ? await reportsByNews(target) : [];
+  const reports = all.length > 0 && isSeparated(target.dir) ? await reportsByEpoch(target) : [];
   const rankOf = ({ port }: Address): number =>
     reports.findIndex(({ address }) => address.port === port) + 1 || Infinity;
   return all.sort((a, b) => rankOf(a) - rankOf(b) || 0);
 }
 
-async function reportsByNews({ dir, description }: LocalTarget): Promise<SentinelReport[]> {
+async function reportsByEpoch({ dir, description }: LocalTarget): Promise<SentinelReport[]> {
   const sentinels = sentinelsOf(description);
   const silent = unreachableNodes(dir, sentinels);
   const key = { user: null, ...dir.loginOf(description) };

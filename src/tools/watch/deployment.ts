@@ -36,7 +36,7 @@ export class Deployment {
   private members = new Map<string, string>();
   private shown: ShownFaults | null = null;
   private nextReadAt = 0;
-  private readonly news: string[] = [];
+  private readonly pendingChanges: string[] = [];
 
   constructor(
     private readonly dir: ClusterDirectory,
@@ -51,7 +51,7 @@ export class Deployment {
     this.shown = orNull(() => this.read(nodes));
     this.nextReadAt = runningMs() + PAUSE_PER_READING * (runningMs() - startedAt);
     const after = this.shown?.lines ?? [];
-    this.news.push(
+    this.pendingChanges.push(
       ...before.filter((line) => !after.includes(line)).map((line) => `Fault ended: ${line}`),
       ...after.filter((line) => !before.includes(line)).map((line) => `Fault in force: ${line}`),
     );
@@ -59,8 +59,8 @@ export class Deployment {
   }
 
   /** Returns a sentence for each fault that has begun or ended since the last call. */
-  takeNews(): string[] {
-    return this.news.splice(0);
+  takeChanges(): string[] {
+    return this.pendingChanges.splice(0);
   }
 
   has(node: string): boolean {
@@ -121,7 +121,7 @@ export class Deployment {
       lines: describeFaults(faults),
       deployment: {
         canPause: process.platform !== 'win32',
-        canFaultLinks: matched.some(({ member, pid }) => readReport(dir.dirOf(member))?.pid === pid),
+        supportsNetworkFaults: matched.some(({ member, pid }) => readReport(dir.dirOf(member))?.pid === pid),
         otherFaults: describeFaults(others),
       },
     };

@@ -131,7 +131,7 @@ export class Watch {
       this.observation = await this.surveyor.observe();
       this.picture = this.pictureOf(this.observation);
       const { atMs } = this.observation;
-      const faults = (this.deployment?.takeNews() ?? []).map((text) => ({ ...this.mark('turn', null, text), atMs }));
+      const faults = (this.deployment?.takeChanges() ?? []).map((text) => ({ ...this.mark('turn', null, text), atMs }));
       this.publish(...faults, ...this.events.tell(this.observation, this.slots), ...this.keyEvents());
       await pause(POLL_MS);
     }

@@ -149,14 +149,14 @@ describe('access control', () => {
   });
 
   test('a POST with the key gets 403 if its Origin or Content-Type is wrong', async () => {
-    const body = JSON.stringify({ deed: `0:kill:${ports[0]}` });
+    const body = JSON.stringify({ actions: `0:kill:${ports[0]}` });
     expect((await post(live, body, { Origin: 'http://lab.example' })).status).toBe(403);
     expect((await post(live, body, { 'Content-Type': 'text/plain' })).status).toBe(403);
     expect((await fetch(live, { method: 'POST', body, headers: JSON_TYPE })).status).toBe(403);
   });
 });
 
-test.each(['', '{', '[]', 'null', '{"deed":1}', '{"question":{"about":"slot","node":"1"}}', ' '.repeat(100_001)])(
+test.each(['', '{', '[]', 'null', '{"actions":1}', '{"question":{"about":"slot","node":"1"}}', ' '.repeat(100_001)])(
   'an invalid request body gets 400: %.40s',
   async (body) => {
     expect((await post(live, body)).status).toBe(400);
@@ -164,7 +164,7 @@ test.each(['', '{', '[]', 'null', '{"deed":1}', '{"question":{"about":"slot","no
 );
 
 test('a POST with an unknown action gets a response whose problem field describes the error', async () => {
-  const outcome = await (await post(live, '{"deed":"0:kil:7001"}')).json();
+  const outcome = await (await post(live, '{"actions":"0:kil:7001"}')).json();
   expect(outcome).toEqual({ problem: expect.stringMatching(/^"kil" is not one of /) });
 });
 
