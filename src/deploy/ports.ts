@@ -20,6 +20,11 @@ const ANYWHERE = { from: 20_000, to: 22_700 };
  */
 export const SINGLE_PORTS = { first: 14_000, count: 6000 } as const;
 export const LOCALHOST = '127.0.0.1';
+/**
+ * The directives that put a node on another loopback address. Its connections still come from 127.0.0.1, the only
+ * source that protected mode admits, so it must announce its address.
+ */
+export const HOST_DIRECTIVES = ['bind', 'cluster-announce-ip', 'replica-announce-ip'];
 
 export interface Chosen {
   readonly ports: readonly number[];

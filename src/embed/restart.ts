@@ -1,4 +1,4 @@
-import { findPorts } from '../deploy/ports.js';
+import { findPorts, HOST_DIRECTIVES } from '../deploy/ports.js';
 import { loopbackProblem } from '../tools/net/loopback-address.js';
 import { SextetError } from './error.js';
 import { serviceOf } from './like.js';
@@ -22,9 +22,8 @@ export function withLike<Options extends CommonOptions>(options: Options, like: 
   return { ...options, compat: undefined, like };
 }
 
-/** A node must announce its address, because it opens its own connections from 127.0.0.1. */
 export function addressLines(ip: string | null): string[] {
-  return ip === null ? [] : ['bind', 'cluster-announce-ip', 'replica-announce-ip'].map((name) => `${name} ${ip}`);
+  return ip === null ? [] : HOST_DIRECTIVES.map((name) => `${name} ${ip}`);
 }
 
 export async function setupFor(

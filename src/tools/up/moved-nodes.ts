@@ -3,7 +3,7 @@
  * command uses, and `movedFrom`, to which the next start of all nodes returns.
  */
 import type { Address } from '../../client/address.js';
-import { LOCALHOST } from '../../deploy/ports.js';
+import { HOST_DIRECTIVES, LOCALHOST } from '../../deploy/ports.js';
 import { defaultOf, type Setting } from '../../deploy/redis-conf.js';
 import type { ClusterDescription, Member } from './cluster-directory.js';
 
@@ -32,11 +32,8 @@ export function movedTo(member: Member, { host, port }: Address): Member {
   return { ...rest, ...(port === homePort ? movedFrom : { port }), ...(host !== LOCALHOST && { host }), movedFrom };
 }
 
-/**
- * Returns the directives that change when a node goes from one host to another. Its connections still come from
- * 127.0.0.1, the only source that protected mode admits, so it must announce its address.
- */
+/** Returns the directives that change when a node goes from one host to another. */
 export function hostSettings(from: string | undefined, to: string | undefined): Setting[] {
   if (from === to) return [];
-  return ['bind', 'cluster-announce-ip', 'replica-announce-ip'].map((name) => (to ? [name, to] : defaultOf(name)));
+  return HOST_DIRECTIVES.map((name) => (to ? [name, to] : defaultOf(name)));
 }
