@@ -43,7 +43,7 @@ export const AREAS = {
   sentinel: area('Sentinel', 'sentinel official-sentinel', 'cli/sentinel'),
   modules: area('the modules and Search', 'modules search'),
   proxy: area('the proxy and the REST endpoint', 'proxy upstash', 'proxy cli/rest'),
-  up: area('`sextet up` and the other commands of `sextet`', 'up', 'cli/ faults/'),
+  up: area('`sextet up` and the other commands of `sextet`', 'up', 'cli/'),
   copy: area('`sextet copy`, `backup` and `restore`', 'copy', 'cli/copy cli/shake'),
   client: area(
     "redis-cli, and sextet's own client and shims",
