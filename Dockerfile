@@ -1,4 +1,4 @@
-# A six-node cluster in one container. See docs/CONTAINERS.md.
+# A six-node cluster in one container. See docs/operate/CONTAINERS.md.
 FROM node:22-slim AS build
 WORKDIR /src
 COPY . .

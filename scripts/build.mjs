@@ -144,7 +144,7 @@ function buildStarters() {
   const starters = {
     js: read('project/starter/js', /\.mjs$/),
     python: read('project/starter/python', /\.py$/),
-    pages: read('docs', /^PROJECT.*\.md$/),
+    pages: read('docs/learn', /^PROJECT.*\.md$/),
   };
   writeAtomically(join(DIST, 'starters.json'), (tempPath) => writeFileSync(tempPath, JSON.stringify(starters)));
 }

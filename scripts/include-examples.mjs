@@ -4,8 +4,9 @@
  * A region starts with the line `<!-- include PATH -->` and ends with `<!-- /include -->`. The code is stored in
  * the page, because the package's Markdown is read without a site generator.
  */
-import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { extname, join } from 'node:path';
+import { listPages } from './manual.mjs';
 
 const ROOT = join(import.meta.dirname, '..');
 const REGION = /^<!-- include (\S+) -->$(?:(?!^<!-- include ).)*?^<!-- \/include -->$/gms;
@@ -13,9 +14,7 @@ const LANGUAGES = { py: 'python' };
 
 const read = (path) => readFileSync(join(ROOT, path), 'utf8');
 
-export const PAGES = ['README.md', ...readdirSync(join(ROOT, 'docs')).map((name) => `docs/${name}`)].filter((path) =>
-  path.endsWith('.md'),
-);
+export const PAGES = ['README.md', ...listPages()];
 
 export const withoutIncludes = (page) => page.replace(REGION, '');
 

@@ -1,6 +1,6 @@
 /** Reads the structure of the manual from its index. The site and the tests of the pages share it. */
-import { readFileSync } from 'node:fs';
-import { posix } from 'node:path';
+import { readdirSync, readFileSync } from 'node:fs';
+import { join, posix } from 'node:path';
 
 export const INDEX = 'docs/README.md';
 
@@ -17,6 +17,12 @@ export function readManual() {
     ),
   }));
 }
+
+/** Returns the path of every Markdown file under docs/, whether or not the index lists it. */
+export const listPages = (root = join(import.meta.dirname, '..')) =>
+  readdirSync(join(root, 'docs'), { recursive: true })
+    .filter((name) => name.endsWith('.md'))
+    .map((name) => `docs/${name.replaceAll('\\', '/')}`);
 
 /** Returns the anchor that GitHub generates for a heading. */
 export const slugify = (heading) =>

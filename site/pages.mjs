@@ -13,7 +13,7 @@ const CODE_OR_LINK = /^ *```[\s\S]*?^ *```|`[^`]+`|\]\((?![a-z]+:)([^)\s#]+)(#[^
 /** A link to the page that `sextet lab` serves. */
 const LAB_LINK = /\[([^\]]+)\]\(http:\/\/127\.0\.0\.1:8379\/(#[^)\s]*)\)/g;
 
-/** Returns the name of a page on the site, such as `in-tests` for docs/IN-TESTS.md. */
+/** Returns the name of a page on the site, such as `in-tests` for docs/testing/IN-TESTS.md. */
 export const pageName = (path) =>
   README_NAMES[path] ?? posix.basename(path.replace('/README.md', ''), '.md').toLowerCase();
 
@@ -38,7 +38,7 @@ export function copyPages(dir) {
       // The site has its own lab. A target keeps VitePress' router from handling the link.
       .replace(LAB_LINK, '<a href="./lab/$2" target="_self">$1</a>')
       // A packaged page can only name a contributors' page. The site has them all, so it links to them.
-      .replace(/(?<!\[)`(\w+\/[\w-]+\.md)`/g, (code, name) =>
+      .replace(/(?<!\[)`((?:[\w-]+\/)+[\w-]+\.md)`/g, (code, name) =>
         pages.includes(name) ? `[${code}](./${publish(name)})` : code,
       );
     writeFileSync(join(dir, `${pageName(path)}.md`), text, { flag: 'wx' });

@@ -1,4 +1,4 @@
-# Checks, builds and publishes a release. docs/RELEASING.md lists the settings that it needs.
+# Checks, builds and publishes a release. docs/internals/RELEASING.md lists the settings that it needs.
 #
 #   check ─┬─ suites ─┬─ npm ── pypi ── site
 #          └─ build ──┘

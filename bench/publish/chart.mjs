@@ -1,4 +1,7 @@
-/** Draws the chart of docs/PERFORMANCE.md from that page's table of application workloads, so that the two agree. */
+/**
+ * Draws the chart of docs/reference/PERFORMANCE.md from that page's table of application workloads, so that the two
+ * agree.
+ */
 
 export const CHART = 'docs/performance.svg';
 

@@ -1,6 +1,6 @@
 /**
- * `npm run bench:publish`: runs the published parts of the benchmark, and rewrites the tables of docs/PERFORMANCE.md
- * and bench/RESULTS.md, and the chart.
+ * `npm run bench:publish`: runs the published parts of the benchmark, and rewrites the tables of
+ * docs/reference/PERFORMANCE.md and bench/RESULTS.md, and the chart.
  *
  * It takes one to two hours, and needs an idle machine and a tree without changes. The result of each part is kept in
  * build/bench/COMMIT, so a run that was interrupted continues with the next part.

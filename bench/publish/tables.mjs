@@ -4,7 +4,7 @@ import { SPANS } from '../applications/whole-cluster.mjs';
 import { WORKLOADS } from '../applications/workloads.mjs';
 import { fixed, geoMean, median, significant, thousands } from '../numbers.mjs';
 
-export const PAGES = ['docs/PERFORMANCE.md', 'bench/RESULTS.md'];
+export const PAGES = ['docs/reference/PERFORMANCE.md', 'bench/RESULTS.md'];
 const REGION = /^(<!-- table (\S+) -->)$.*?^(<!-- \/table -->)$/gms;
 
 /** MGET and MSET count once each, in the variant with missing keys. */

@@ -1,5 +1,5 @@
 /**
- * A small Redis Cluster node: the reference solution of docs/PROJECT.md. This file routes each event to its rule.
+ * A small Redis Cluster node: the reference solution of docs/learn/PROJECT.md. This file routes each event to its rule.
  *
  *   cluster.mjs      what the node knows, and how it saves and sends that
  *   commands.mjs     slots, redirects and other commands   stages 1, 8 and 10

@@ -5,8 +5,9 @@
  * names on npm and PyPI, or null while a package is not published. The manual installs a published npm package under
  * the alias `sextet`, so that `import 'sextet'` and `npx sextet` work whatever its name is.
  */
-import { readdirSync, readFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { listPages } from '../manual.mjs';
 
 const REGION = /^(<!-- install (npm|pypi) -->)$.*?^(<!-- \/install -->)$/gms;
 /** What follows `npm install` and its options, in either form. */
@@ -94,8 +95,7 @@ const RENDERERS = {
 
 /** Returns `[path, text]` for each file whose text does not match the identity. */
 export function outdatedFiles(root, identity) {
-  const pages = readdirSync(join(root, 'docs')).filter((name) => name.endsWith('.md'));
-  const renderers = [...Object.entries(RENDERERS), ...pages.map((name) => [`docs/${name}`, renderPage])];
+  const renderers = [...Object.entries(RENDERERS), ...listPages(root).map((path) => [path, renderPage])];
   return renderers.flatMap(([path, render]) => {
     const text = readFileSync(join(root, path), 'utf8');
     const rendered = render(text, identity);

@@ -27,7 +27,7 @@ const ADDRESS_OPTIONS = { npm: 'registry', pypi: 'index' };
 const LOOPBACK = ['127.0.0.1', 'localhost', '[::1]'];
 const ALTERNATIVES = `To release from any machine, start the workflow: gh workflow run release.yml -f publish=true
 To rehearse without Linux and the real servers: npm run release -- --skip tests
-docs/RELEASING.md describes both.`;
+docs/internals/RELEASING.md describes both.`;
 
 function readOptions() {
   const text = { type: 'string' };

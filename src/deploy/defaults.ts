@@ -1,4 +1,4 @@
-/** What a deployment has if no option says otherwise. docs/CLI.md shows where `up` and `exec` differ. */
+/** What a deployment has if no option says otherwise. docs/reference/CLI.md shows where `up` and `exec` differ. */
 import type { Setting } from './redis-conf.js';
 
 export const KINDS = ['standalone', 'cluster', 'sentinel'] as const;

@@ -1,4 +1,4 @@
-// The types of `sextet`. The package ships this file unchanged, and docs/API.md is generated from it.
+// The types of `sextet`. The package ships this file unchanged, and docs/reference/API.md is generated from it.
 
 /**
  * Starts a standalone server on 127.0.0.1. Resolves once it accepts connections and holds `options.data`.

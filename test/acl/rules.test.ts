@@ -1,4 +1,4 @@
-/** ACL rules that sextet handles differently from Redis. docs/DIFFERENCES.md gives the reasons. */
+/** ACL rules that sextet handles differently from Redis. docs/reference/DIFFERENCES.md gives the reasons. */
 import { expect, test } from 'vitest';
 import { TestNode } from '../support/test-node.js';
 

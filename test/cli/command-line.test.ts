@@ -1,4 +1,4 @@
-/** Tests command-line parsing and help, and that docs/CLI.md matches the subcommands. */
+/** Tests command-line parsing and help, and that docs/reference/CLI.md matches the subcommands. */
 import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import { parseCommandLine } from '../../src/cli/command-line.js';
@@ -7,7 +7,7 @@ import { type OptionSpec, UsageError } from '../../src/cli/subcommand.js';
 import { SUBCOMMANDS } from '../../src/cli/subcommands.js';
 import { COMMAND_LINES, splitLine } from './command-lines.js';
 
-const MANUAL = readFileSync(new URL('../../docs/CLI.md', import.meta.url), 'utf8');
+const MANUAL = readFileSync(new URL('../../docs/reference/CLI.md', import.meta.url), 'utf8');
 
 function helpFor(...args: string[]): string {
   const invocation = parseCommandLine(args, {});
@@ -25,7 +25,7 @@ test.each(COMMAND_LINES)('parses the command line "%s"', (line, outcome) => {
   else expect(parse()).toMatchObject({ kind: 'run', command: { name: args[0] }, options: outcome });
 });
 
-test('the main help and docs/CLI.md list every subcommand, and nothing else', () => {
+test('the main help and docs/reference/CLI.md list every subcommand, and nothing else', () => {
   const names = SUBCOMMANDS.map(({ name }) => name);
   const listed = (text: string, pattern: RegExp) => [...text.matchAll(pattern)].map(([, name]) => name);
   expect(listed(helpFor(), /^ {2}([a-z-]{2,}) /gm)).toEqual([...names, 'help']);
@@ -69,12 +69,12 @@ function borrowedRows(section: string): string[] {
   return flags.map((flag) => rows.find((row) => row.split(/[` ]/)[2] === flag) ?? flag);
 }
 
-test('docs/CLI.md names the subcommands without --no-color', () => {
+test('docs/reference/CLI.md names the subcommands without --no-color', () => {
   const names = SUBCOMMANDS.filter(({ options }) => !('noColor' in options)).map(({ name }) => `\`${name}\``);
   expect(/all\scommands\sexcept([^.]*)/.exec(MANUAL)?.[1].match(/`.*?`/g)).toEqual(names);
 });
 
-test('docs/CLI.md lists the connection options and the subcommands that take them', () => {
+test('docs/reference/CLI.md lists the connection options and the subcommands that take them', () => {
   const section = MANUAL.split(/^#+ /m).find((text) => text.startsWith('Connection options\n')) ?? '';
   expect(rowsIn(section)).toEqual(Object.values(SERVER_OPTIONS).map(rowOf));
   const names = SUBCOMMANDS.filter(({ options }) => 'url' in options).map(({ name }) => `\`${name}\``);
@@ -99,7 +99,7 @@ describe.each(SUBCOMMANDS)('sextet $name', ({ name, args, options, examples }) =
     }
   });
 
-  test('docs/CLI.md contains the usage line and the options of the subcommand', () => {
+  test('docs/reference/CLI.md contains the usage line and the options of the subcommand', () => {
     expect(section).toContain(`\n    sextet ${name} [options]${args ? ` ${args}` : ''}\n`);
     const shared = 'url' in options ? [SERVER_OPTIONS, CLIENT_OPTIONS].flatMap(Object.values).map(rowOf) : [];
     const own = specs.filter(({ flags }) => flags !== '--no-color').map(rowOf);
@@ -109,7 +109,7 @@ describe.each(SUBCOMMANDS)('sextet $name', ({ name, args, options, examples }) =
   });
 });
 
-test('the shell examples in docs/CLI.md are valid command lines', () => {
+test('the shell examples in docs/reference/CLI.md are valid command lines', () => {
   const examples = [...MANUAL.matchAll(/^sextet (.*?)(?: +#.*)?$/gm)].map(([, line = '']) => line.split(' '));
   expect(examples).not.toEqual([]);
   for (const args of examples) expect(parseCommandLine(args, {}).kind).toBe('run');

@@ -4,7 +4,7 @@
  *   node test/conformance/streams.mjs [--count 2000] [--seed 1]
  *
  * The streams mix valid requests, malformed requests and single characters, so most contain a protocol error. The known
- * differences in docs/DIFFERENCES.md are avoided.
+ * differences in docs/reference/DIFFERENCES.md are avoided.
  */
 import { parseArgs } from 'node:util';
 import { seeded } from '../golden/seeded.mjs';

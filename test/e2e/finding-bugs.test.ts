@@ -1,11 +1,11 @@
-/** Follows docs/FINDING-BUGS.md as a reader does, and compares the output with the page. */
+/** Follows docs/testing/FINDING-BUGS.md as a reader does, and compares the output with the page. */
 import { spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { ROOT } from './cli/cli-runner.js';
 
-const PAGE = readFileSync(join(ROOT, 'docs/FINDING-BUGS.md'), 'utf8');
+const PAGE = readFileSync(join(ROOT, 'docs/testing/FINDING-BUGS.md'), 'utf8');
 const BLOCKS = [...PAGE.matchAll(/^```\w+\n(.*?)^```/gms)].map(([, text]) => text);
 const [shop, shopTranscript, shopFix, shopSuccess, sleeper, pairs, pairsReport] = BLOCKS;
 const [program, transcript, replay, fix, success] = BLOCKS.slice(7);

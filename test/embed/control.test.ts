@@ -119,7 +119,7 @@ test('a client controls a Sentinel group, and RESTORE gives the keys to the prom
   await expect(sextet('ADDNODE')).rejects.toThrow('needs a cluster');
 });
 
-test('docs/IN-TESTS.md lists every subcommand', () => {
-  const page = readFileSync(new URL('../../docs/IN-TESTS.md', import.meta.url), 'utf8');
+test('docs/testing/IN-TESTS.md lists every subcommand', () => {
+  const page = readFileSync(new URL('../../docs/testing/IN-TESTS.md', import.meta.url), 'utf8');
   for (const [name, , syntax] of ACTIONS) expect(page).toContain(`\`${usageOf(name, syntax)}\``);
 });

@@ -1,5 +1,5 @@
 /**
- * Checks that docs/API.md matches the type declarations, and runs the documented examples of the embedded API
+ * Checks that docs/reference/API.md matches the type declarations, and runs the documented examples of the embedded API
  * unchanged.
  */
 import assert from 'node:assert/strict';
@@ -46,22 +46,25 @@ function runExample(code: string, scope: Record<string, unknown>): Promise<void>
   return new AsyncFunction(...Object.keys(variables), `{\n${js}\n}`)(...Object.values(variables));
 }
 
-describe.each(['docs/GETTING-STARTED.md', 'docs/IN-TESTS.md', 'docs/SENTINEL.md', 'README.md'])('%s', (path) => {
-  const examples = [...readPage(path).matchAll(/^```js\n(.*?)^```/gms)].map(([, code = '']) => code);
-  const modules = {
-    sextet: { ...embed, startServer, startCluster, startSentinel },
-    ioredis: { Redis, Cluster },
-    'node:assert/strict': assert,
-  };
+describe.each(['docs/start/GETTING-STARTED.md', 'docs/testing/IN-TESTS.md', 'docs/operate/SENTINEL.md', 'README.md'])(
+  '%s',
+  (path) => {
+    const examples = [...readPage(path).matchAll(/^```js\n(.*?)^```/gms)].map(([, code = '']) => code);
+    const modules = {
+      sextet: { ...embed, startServer, startCluster, startSentinel },
+      ioredis: { Redis, Cluster },
+      'node:assert/strict': assert,
+    };
 
-  test('contains at least one example', () => expect(examples).not.toEqual([]));
+    test('contains at least one example', () => expect(examples).not.toEqual([]));
 
-  test.each(examples)('example %# runs without an error', (code) =>
-    runExample(code.replace(/^import (.*) from '(.*)';$/gm, "const $1 = modules['$2'];"), { modules }),
-  );
-});
+    test.each(examples)('example %# runs without an error', (code) =>
+      runExample(code.replace(/^import (.*) from '(.*)';$/gm, "const $1 = modules['$2'];"), { modules }),
+    );
+  },
+);
 
-test('docs/ERRORS.md quotes the errors that the servers return', async () => {
+test('docs/start/ERRORS.md quotes the errors that the servers return', async () => {
   const [server, cluster] = [await startServer(), await startCluster()];
   const failures = [
     () => server.command('HTTL', 'cart'),
@@ -71,20 +74,20 @@ test('docs/ERRORS.md quotes the errors that the servers return', async () => {
     () => startServer({ port: server.port }),
   ];
   const normalize = (text: string): string => text.replace(/(:|port )\d+/g, '$1N').replace(/\s+/g, ' ');
-  const page = normalize(readPage('docs/ERRORS.md'));
+  const page = normalize(readPage('docs/start/ERRORS.md'));
   for (const fail of failures) {
     const { message } = await fail().catch((error) => error);
     expect.soft(page.includes(normalize(message)), message).toBe(true);
   }
 });
 
-describe('docs/API.md', () => {
+describe('docs/reference/API.md', () => {
   // The examples of the other modules need a test runner of their own, so the end-to-end tests run them.
   const entries = readApi()[0]!.entries.flatMap((entry) => [entry, ...entry.members]);
   const examples = entries.flatMap(({ name, example }) => (example === undefined ? [] : [{ name, example }]));
 
   test('matches the declarations (regenerate it with `node scripts/api-docs.mjs`)', () => {
-    expect(readPage('docs/API.md')).toBe(renderApi());
+    expect(readPage('docs/reference/API.md')).toBe(renderApi());
   });
 
   test('contains more than ten examples', () => expect(examples.length).toBeGreaterThan(10));

@@ -1,4 +1,4 @@
-/** Checks that the example in docs/EXPLAIN.md matches the actual reply of a node. */
+/** Checks that the example in docs/learn/EXPLAIN.md matches the actual reply of a node. */
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { parseOptions } from '../../src/cli/command-line.js';
@@ -10,7 +10,7 @@ import { FakeStream } from '../cli/fake-stream.js';
 const PREFIX_WIDTH = 16;
 
 test('running the lab scenario linked in EXPLAIN.md produces the CLUSTER EXPLAIN reply shown there', async () => {
-  const page = readFileSync('docs/EXPLAIN.md', 'utf8');
+  const page = readFileSync('docs/learn/EXPLAIN.md', 'utf8');
   const link = /v1\/\S+/.exec(page.replaceAll('\\\n', ''))?.[0] ?? 'no link in the page';
   const out = new FakeStream(false);
   expect(await runSim(parseOptions(simCommand, [link], {}), new Terminal(out, new FakeStream(false), {}))).toBe(0);

@@ -1,4 +1,7 @@
-/** Checks the lab's table of rules against the source and docs/EXPLAIN.md. The compiler checks that it is complete. */
+/**
+ * Checks the lab's table of rules against the source and docs/learn/EXPLAIN.md. The compiler checks that it is
+ * complete.
+ */
 import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import { readDeciders } from '../../scripts/rule-code.mjs';
@@ -31,7 +34,7 @@ describe('the source of the decision function contains the reason code', () => {
   test.each(judged)('$subject: $reason', ({ reason, rule }) => expect(code[rule[0]]?.text).toContain(reason));
 });
 
-test('docs/EXPLAIN.md lists every reason code', () => {
-  const manual = readFileSync('docs/EXPLAIN.md', 'utf8');
+test('docs/learn/EXPLAIN.md lists every reason code', () => {
+  const manual = readFileSync('docs/learn/EXPLAIN.md', 'utf8');
   expect(rows.map(({ reason }) => reason).filter((reason) => !manual.includes(`\`${reason}\``))).toEqual([]);
 });

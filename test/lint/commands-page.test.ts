@@ -1,5 +1,5 @@
 /**
- * Generates docs/COMMANDS.md from the command and directive tables, and fails if the file is stale.
+ * Generates docs/reference/COMMANDS.md from the command and directive tables, and fails if the file is stale.
  * To regenerate it: `npx vitest run test/lint/commands-page -u`.
  */
 import { expect, test } from 'vitest';
@@ -115,7 +115,7 @@ function countTable(): string {
   const rows = [
     [count(common), 'always: these are the commands of Redis 7.0.15'],
     [count(newer), 'with the [profile](PROFILES.md) `valkey-9` or `redis-8`, as marked below'],
-    [count(ofModules), 'with the built-in [modules](MODULES.md) switched on'],
+    [count(ofModules), 'with the built-in [modules](../data-types/MODULES.md) switched on'],
   ];
   return table(['Commands', 'Available'], rows);
 }
@@ -158,6 +158,6 @@ ${noEffectTable()}
 `;
 }
 
-test('docs/COMMANDS.md matches the command and directive tables', async () => {
-  await expect(renderPage()).toMatchFileSnapshot('../../docs/COMMANDS.md');
+test('docs/reference/COMMANDS.md matches the command and directive tables', async () => {
+  await expect(renderPage()).toMatchFileSnapshot('../../docs/reference/COMMANDS.md');
 });

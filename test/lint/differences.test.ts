@@ -1,4 +1,4 @@
-/** Checks that each entry of docs/DIFFERENCES.md has a test, and tests those that no other file covers. */
+/** Checks that each entry of docs/reference/DIFFERENCES.md has a test, and tests those that no other file covers. */
 import { existsSync, readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import { Cluster } from '../../src/gossip/cluster.js';
@@ -11,7 +11,7 @@ import { TestNode } from '../support/test-node.js';
 
 describe('difference-tests.txt', () => {
   const fromRoot = (path: string) => new URL(`../../${path}`, import.meta.url);
-  const page = readFileSync(fromRoot('docs/DIFFERENCES.md'), 'utf8');
+  const page = readFileSync(fromRoot('docs/reference/DIFFERENCES.md'), 'utf8');
   // An entry is a list item or a table row other than the header. The introduction only repeats some of them.
   const sections = page.slice(page.indexOf('\n## ')).replaceAll('\n  ', ' ');
   const entries = sections.match(/(?<=^[|-] ).*$(?!\n\|--)/gm) ?? [];

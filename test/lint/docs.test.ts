@@ -1,7 +1,7 @@
 /** Checks the Markdown pages against the repository: paths, links, example configurations and lists. */
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
-import { INDEX, readManual, slugify } from '../../scripts/manual.mjs';
+import { INDEX, listPages, readManual, slugify } from '../../scripts/manual.mjs';
 import { ALL_GROUPS } from '../../src/modules/builtin.js';
 import { DIRECTIVES } from '../../src/node/config/table.js';
 import { TestNode } from '../support/test-node.js';
@@ -11,9 +11,10 @@ import { readDirectory } from './source.js';
 const ROOT = new URL('../../', import.meta.url);
 const read = (path: string | URL): string => readFileSync(new URL(path, ROOT), 'utf8');
 
-const PAGES = ['', 'docs/', 'bench/']
+const PAGES = ['', 'bench/']
   .flatMap((dir) => readdirSync(new URL(dir || '.', ROOT)).map((name) => dir + name))
-  .filter((path) => path.endsWith('.md'));
+  .filter((path) => path.endsWith('.md'))
+  .concat(listPages());
 /** These are beside the code, and are not part of the manual. */
 const INTRODUCTIONS = ['resp', 'slots', 'gossip', 'replication'].map((dir) => `src/${dir}/README.md`);
 
@@ -68,8 +69,7 @@ describe.each([...PAGES, ...INTRODUCTIONS])('%s', (path) => {
 });
 
 test('a packaged page says that a clone is needed before it names a script or a directory of the repository', () => {
-  const unpackaged = read('docs/.npmignore').split('\n');
-  const pages = PAGES.filter((path) => !/^bench|^CHANGELOG/.test(path) && !unpackaged.includes(path.slice(5)));
+  const pages = PAGES.filter((path) => !/^(bench|CHANGELOG|docs\/internals)/.test(path));
   const inRepository = /npm run (conformance|bench|site|test:)|[` ](src|test|bench|scripts|project)\/\w/;
   const unexplained = pages.flatMap((path) => {
     const sections = read(path)
@@ -102,7 +102,7 @@ test('docs/README.md lists every other page once', () => {
 });
 
 test('the layer table in ARCHITECTURE.md matches the import rules', () => {
-  const documented = tableRows(read('docs/ARCHITECTURE.md'))
+  const documented = tableRows(read('docs/internals/ARCHITECTURE.md'))
     .filter(([dir]) => LAYERS.has(dir ?? ''))
     .map(([dir, mayImport, pure]) => {
       return [dir, mayImport === '–' ? '' : mayImport?.split(', ').sort().join(' '), pure === 'yes'];
@@ -112,7 +112,7 @@ test('the layer table in ARCHITECTURE.md matches the import rules', () => {
 });
 
 describe('DIFFERENCES.md', () => {
-  const text = read('docs/DIFFERENCES.md');
+  const text = read('docs/reference/DIFFERENCES.md');
 
   test('lists every command and directive that is flagged as an extension', () => {
     const [, extensions = ''] = text.split('\n## Extensions\n');

@@ -20,7 +20,9 @@ test('a region without an end is an error, and does not swallow the text before 
 
 describe.each(EXAMPLES)('examples/%s', (name) => {
   test('has a recipe and a check', () => {
-    expect(read('docs/RECIPES.md') + read('docs/DEVELOPMENT.md')).toMatch(new RegExp(`\`examples/${name}[/\`]`));
+    expect(read('docs/testing/RECIPES.md') + read('docs/testing/DEVELOPMENT.md')).toMatch(
+      new RegExp(`\`examples/${name}[/\`]`),
+    );
     expect(read('test/conformance/examples/run.mjs')).toMatch(new RegExp(`\n  ${name}: |'${name}': `));
   });
 

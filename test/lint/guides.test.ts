@@ -1,19 +1,18 @@
 /** Checks the shape of the guides and the size of the manual. The part `guides` runs the examples. */
 import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
-import { readManual } from '../../scripts/manual.mjs';
+import { listPages } from '../../scripts/manual.mjs';
 import { freeRange } from '../conformance/guides/ports.mjs';
 import { exitCodeOf, firstMissingLine, matchesOutput, stepsOf } from '../conformance/guides/transcript.mjs';
 
 const read = (path: string): string => readFileSync(new URL(`../../${path}`, import.meta.url), 'utf8');
 
-const OTHER_GROUPS = ['Getting started', 'Reference', 'Contributing'];
-const GUIDES = readManual()
-  .filter(({ title }) => !OTHER_GROUPS.includes(title))
-  .flatMap(({ pages }) => pages.map(({ path }) => path))
-  .filter((path) => path.startsWith('docs/'));
+const GUIDE_FOLDERS = /^docs\/(cluster|learn|testing|operate|data-types)\//;
+/** These are for looking things up, although they are beside the guides that they belong to. */
+const REFERENCES = ['docs/learn/ANSWERS.md', 'docs/learn/PROJECT-FORMATS.md'];
+const GUIDES = listPages().filter((path) => GUIDE_FOLDERS.test(path) && !REFERENCES.includes(path));
 /** Their examples need installations, so the parts `examples` and `pytest-plugin` run them. */
-const RUN_ELSEWHERE = ['docs/RECIPES.md', 'docs/PYTEST.md'];
+const RUN_ELSEWHERE = ['docs/testing/RECIPES.md', 'docs/testing/PYTEST.md'];
 
 describe.each(GUIDES)('%s', (path) => {
   const sections = read(path).split(/^## /m);

@@ -7,7 +7,7 @@ import { readmeCommands } from './readme-commands.js';
 const PACKAGE = JSON.parse(readFileSync(new URL('../../package.json', import.meta.url), 'utf8'));
 const NPM_COMMANDS = ['ci', 'install', 'pack'];
 
-const COMMANDS = new Set([...readmeCommands(), ...readmeCommands('docs/GETTING-STARTED.md')]);
+const COMMANDS = new Set([...readmeCommands(), ...readmeCommands('docs/start/GETTING-STARTED.md')]);
 
 test.each([...COMMANDS])('%s is a valid command', (command) => {
   const [program, first = '', ...rest] = command.split(' ');
@@ -22,6 +22,6 @@ test.each([...COMMANDS])('%s is a valid command', (command) => {
 
 test('the README and COMMANDS.md give the same total of commands', () => {
   const read = (path: string): string => readFileSync(new URL(`../../${path}`, import.meta.url), 'utf8');
-  const [, total] = /\(docs\/COMMANDS\.md\) has (\d+)/.exec(read('README.md'))!;
-  expect(read('docs/COMMANDS.md')).toContain(`${total} commands`);
+  const [, total] = /\(docs\/reference\/COMMANDS\.md\) has (\d+)/.exec(read('README.md'))!;
+  expect(read('docs/reference/COMMANDS.md')).toContain(`${total} commands`);
 });

@@ -2,22 +2,13 @@
 import { execFile, execFileSync, spawnSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { once } from 'node:events';
-import {
-  cpSync,
-  existsSync,
-  mkdirSync,
-  mkdtempSync,
-  readdirSync,
-  readFileSync,
-  rmSync,
-  symlinkSync,
-  writeFileSync,
-} from 'node:fs';
+import { cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { json } from 'node:stream/consumers';
 import { describe, expect, onTestFinished, test } from 'vitest';
+import { listPages } from '../../scripts/manual.mjs';
 import { pathOf } from '../../scripts/apt.mjs';
 import { newestChange, outdatedFiles, problemWith, readIdentity } from '../../scripts/release/identity.mjs';
 import { PROJECT } from '../support/programs.mjs';
@@ -57,8 +48,8 @@ describe('release:prepare', () => {
     const { dir, run, read } = repository();
     expect(run('prepare', '--npm', 'first-name', '--pypi', 'first-name').status).toBe(0);
     expect(run('prepare', '--npm', '@acme/redis.js', '--pypi', 'acme-redis').status).toBe(0);
-    const pages = readdirSync(join(dir, 'docs')).filter((name) => name.endsWith('.md') && name !== 'RELEASING.md');
-    const manual = ['README.md', ...pages.map((name) => `docs/${name}`)].map(read).join('');
+    const pages = listPages(dir).filter((path) => !path.endsWith('/RELEASING.md'));
+    const manual = ['README.md', ...pages].map(read).join('');
     expect(manual.match(/.*(\.tgz|\.whl|npm pack|not published on|first-name|pytest.sextet-).*/g)).toBeNull();
     expect(manual).toContain('`yarn add -D sextet@npm:@acme/redis.js`');
     expect(manual).toContain('pip install -r requirements.txt acme-redis\n');

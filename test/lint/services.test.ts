@@ -10,7 +10,7 @@ import { allRules } from '../../src/base/services/table.js';
 import { readDirectory, readSource, type SourceFile } from './source.js';
 
 const NAMES = /elasticache|serverless|amazon|\baws\b/i;
-const PAGE = fileURLToPath(new URL('../../docs/ELASTICACHE.md', import.meta.url));
+const PAGE = fileURLToPath(new URL('../../docs/testing/ELASTICACHE.md', import.meta.url));
 const GROUPS = [
   ['Each service', undefined],
   ['`elasticache` also', 'elasticache'],

@@ -9,7 +9,7 @@ const read = (path) => readFileSync(new URL(`../../${path}`, import.meta.url), '
 const list = (path) => readList(new URL(`../conformance/${path}.txt`, import.meta.url));
 const format = (count) => count.toLocaleString('en-US');
 
-const page = read('docs/CONFORMANCE.md');
+const page = read('docs/conformance/CONFORMANCE.md');
 
 /** The counts of a suite with a reference: the tests that both servers pass, and those that the real one passes. */
 function compared(baseline) {

@@ -9,7 +9,7 @@
  *   node test/mutation/mutations.mjs --from 51       start at this seed instead of each row's own
  *
  * A change to the simulator can make a row's seed miss its bug. The search then goes on with the following seeds, and
- * prints the one to put into the row. See docs/SIMULATOR.md.
+ * prints the one to put into the row. See docs/internals/SIMULATOR.md.
  */
 import { spawnSync } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';

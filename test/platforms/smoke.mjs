@@ -17,7 +17,7 @@ import { buildIfMissing, CACHE, installProgram } from './npm-cache.mjs';
 const CHECKS = 'test/platforms/checks.mjs';
 const TIMEOUT_MS = 15 * 60_000;
 
-/** The oldest and the newest release of each supported line. docs/PLATFORMS.md has the same table. */
+/** The oldest and the newest release of each supported line. docs/start/PLATFORMS.md has the same table. */
 const RUNTIMES = [
   ...['20.19.0', '20', '22.0.0', '22', '24.0.0', '24', '26.0.0', '26'].map((range) => `node@${range}`),
   'bun@1',

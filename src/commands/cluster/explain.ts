@@ -5,7 +5,8 @@
  *   CLUSTER EXPLAIN <node-id>    a node's health with the reasons, and its replicas as failover candidates
  *   CLUSTER EXPLAIN <slot>       the node that serves a slot, or why none does
  *
- * The reply is a map. Each verdict has a `reason` code and a sentence in `words`. docs/EXPLAIN.md lists the fields.
+ * The reply is a map. Each verdict has a `reason` code and a sentence in `words`. docs/learn/EXPLAIN.md lists the
+ * fields.
  */
 import { quotedLast } from '../../base/errors.js';
 import type { ExplainSubject, ExplainValue } from '../../gossip/operator/explain.js';

@@ -1,4 +1,6 @@
-/** Redis' command for atomic slot migration, CLUSTER MIGRATION. docs/SLOT-MIGRATION.md describes the protocol. */
+/**
+ * Redis' command for atomic slot migration, CLUSTER MIGRATION. docs/operate/SLOT-MIGRATION.md describes the protocol.
+ */
 import { wrongArity } from '../../base/errors.js';
 import { rangesText, slotsOf } from '../../slots/atomic/dialect.js';
 import type { Handler } from '../handler.js';

@@ -1,4 +1,4 @@
-/** The report of the cluster check. `Report` is also its JSON form, which docs/CLI.md describes. */
+/** The report of the cluster check. `Report` is also its JSON form, which docs/reference/CLI.md describes. */
 import { counted } from '../../tools/user-error.js';
 import { EXACTLY } from './accept-rule.js';
 import type { Advice } from './advice.js';

@@ -1,5 +1,5 @@
 /**
- * The entry points of `durability quorum` in the cluster core (docs/DURABILITY.md).
+ * The entry points of `durability quorum` in the cluster core (docs/operate/DURABILITY.md).
  *
  *   event ──▶ exchange.ts, commands.ts ──▶ settle: election.ts ─▶ leader.ts ─▶ topology.ts
  *

@@ -9,7 +9,7 @@
  * Every way out of a node that can show the effect of a write passes here: replies, also through REST, Pub/Sub messages
  * to clients and over the bus, invalidations, MONITOR, the answers to cluster-wide module commands, and the keys of
  * MIGRATE. The exceptions are replication and slot migration, whose receivers the shard record covers, and those under
- * "Limits" in docs/DURABILITY.md.
+ * "Limits" in docs/operate/DURABILITY.md.
  *
  * HOT path (benchmark: `durable`). It allocates once per socket write, and not per command.
  */

@@ -6,7 +6,7 @@
  *   clients idle     │    slice    │    slice    │    slice    │   with one event-loop iteration between slices
  *
  * On a saturated server, any time given to the snapshot is taken from the clients. With a share of one third, a save
- * under load takes somewhat longer than in Redis (docs/PERFORMANCE.md). A larger share costs the clients more
+ * under load takes somewhat longer than in Redis (docs/reference/PERFORMANCE.md). A larger share costs the clients more
  * throughput, and does not end the save sooner.
  */
 import type { Host, Timer } from '../../base/host.js';

@@ -1,6 +1,6 @@
 /**
- * Registers the invariants that are checked during a run. docs/SIMULATOR.md lists them by number. The returned
- * `DataWatcher` checks what the clients report.
+ * Registers the invariants that are checked during a run. docs/internals/SIMULATOR.md lists them by number. The
+ * returned `DataWatcher` checks what the clients report.
  */
 import type { Ledger } from '../clients/ledger.js';
 import type { SlotMigrator } from '../clients/slot-migrator.js';

@@ -13,7 +13,10 @@ import { INVARIANTS, type Write, type WriteWatcher } from './invariants.js';
 /** Two hash tags for each of three primaries. */
 export const TAGS = ['{b}', '{f}', '{c}', '{g}', '{a}', '{d}'];
 const MAX_PENDING = 40;
-/** The errors of docs/PROXY.md that promise that nothing has run, and the nodes' errors for a full disk or memory. */
+/**
+ * The errors of docs/operate/PROXY.md that promise that nothing has run, and the nodes' errors for a full disk or
+ * memory.
+ */
 const REFUSAL = /^(EXECABORT .*)?((CLUSTERDOWN|TRYAGAIN) The command was not executed|MISCONF|OOM)/;
 
 interface Request {

@@ -15,7 +15,7 @@ export const INVARIANTS = {
   once: 'P2: a write runs at most once, and as its reply says',
   /** A client's acknowledged writes to a key run in order. */
   order: 'P3: acknowledged writes run in order',
-  /** An abandoned write is sent to a node only within the documented limits (docs/PROXY.md). */
+  /** An abandoned write is sent to a node only within the documented limits (docs/operate/PROXY.md). */
   abandoned: 'P4: an abandoned write does not wait for the cluster',
   /** After the clients have left, the proxy releases them and their links. */
   released: 'P5: nothing is held for a client that has left',
@@ -23,7 +23,7 @@ export const INVARIANTS = {
   live: 'P6: clients are served after the faults',
 } as const;
 
-/** The 500 ms of docs/PROXY.md, one tick of the proxy's clock, and the latency of the client's connection. */
+/** The 500 ms of docs/operate/PROXY.md, one tick of the proxy's clock, and the latency of the client's connection. */
 const GRACE_MS = 500 + 100 + 10;
 const VALUES = /\bw\d+\b/g;
 const HANDSHAKE = /^\*1\r\n\$\d\r\n(PING|READONLY)\r\n$/;

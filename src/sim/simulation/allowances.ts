@@ -80,15 +80,15 @@ export const ALLOWANCES = {
    */
   'returned-replica':      'replicas that lacked an import because they were marked FAIL until just before its claim',
   /**
-   * A promoted replica can keep other shards' keys (docs/SLOT-MIGRATION.md), as can its successors and a node that
-   * starts on a full disk (invariant 47).
+   * A promoted replica can keep other shards' keys (docs/operate/SLOT-MIGRATION.md), as can its successors and a node
+   * that starts on a full disk (invariant 47).
    */
   'promoted-leftovers':    'keys of other shards that a replica kept when it was promoted',
   /** A shard has two primaries that both own slots (invariant 49). */
   'split-shard':           'shards with two primaries that both own slots',
   /** A manual Sentinel failover uses the epoch of another one (S4). */
   'manual-epoch':          'Sentinel epochs that a manual failover shared with another one',
-  /** The proxy sends an abandoned write late, because it waited behind another request (docs/PROXY.md). */
+  /** The proxy sends an abandoned write late, because it waited behind another request (docs/operate/PROXY.md). */
   'late-abandoned-write':  'abandoned writes that the proxy sent late, behind an unanswered request',
   /** A durable shard without a listed copy or a majority stays down. */
   'stranded-shard':        'durable shards left without a listed copy or a majority',
@@ -100,11 +100,11 @@ export const ALLOWANCES = {
   /** A follower keeps a key and reports that it cannot know who wrote it. */
   'kept-keys':             'keys that a follower kept because it could not know who wrote them',
   /**
-   * A copy is killed between a verified cutover and its exit. Its rerun (docs/COPY.md) needs `--accept-loss`, and must
-   * then verify.
+   * A copy is killed between a verified cutover and its exit. Its rerun (docs/operate/COPY.md) needs `--accept-loss`,
+   * and must then verify.
    */
   'unreported-cutover':    'reruns that needed --accept-loss because the copy was killed right after it had verified',
-  /** The target evicts keys in the last 10 ms of a copy, after its last check (docs/COPY.md). */
+  /** The target evicts keys in the last 10 ms of a copy, after its last check (docs/operate/COPY.md). */
   'late-eviction':         'copies whose target evicted keys between their last check and their exit',
   /** MIGRATE in the target of a copy shifts an expiry time by the difference of two clocks. */
   'shifted-expiry':        'expiry times that MIGRATE shifted in the target of a copy',

@@ -37,7 +37,7 @@ export interface Watcher {
   ran?(machine: Machine, instance: Instance): void;
 }
 
-/** A violation of one of the invariants in docs/SIMULATOR.md. */
+/** A violation of one of the invariants in docs/internals/SIMULATOR.md. */
 export interface Violation {
   readonly invariant: string;
   readonly message: string;

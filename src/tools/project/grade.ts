@@ -1,4 +1,4 @@
-/** The stages of the course project (docs/PROJECT.md), and the run of one stage from its ports to its verdict. */
+/** The stages of the course project (docs/learn/PROJECT.md), and the run of one stage from its ports to its verdict. */
 import { mkdtempSync, writeFileSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';

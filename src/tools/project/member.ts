@@ -46,7 +46,7 @@ export class Member {
     return { nodeId, ip: LOCALHOST, port, busPort, flags, plainPort: 0, pingSentSec: 0, pongReceivedSec: 0 };
   }
 
-  /** The nodes.conf with which this member knows `others`. It has only what docs/PROJECT-FORMATS.md describes. */
+  /** The nodes.conf with which this member knows `others`. It has only what docs/learn/PROJECT-FORMATS.md describes. */
   nodesConf(others: readonly Member[]): string {
     const lines = [this, ...others].map((member) => {
       const { id, address, busPort, primary, slots } = member;

@@ -128,7 +128,7 @@ function describeClaim({ configEpoch, slots }: { configEpoch: number; slots: Uin
   return `configEpoch ${configEpoch}, slots ${text}${ranges.length > MAX_RANGES ? ' ...' : ''}`;
 }
 
-/** Names the wrong field as docs/PROJECT-FORMATS.md does. */
+/** Names the wrong field as docs/learn/PROJECT-FORMATS.md does. */
 export function describeField(malformed: Malformed): string {
   switch (malformed.why) {
     case 'wrong-signature':

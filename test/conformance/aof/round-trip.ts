@@ -176,7 +176,7 @@ function common(said: string, dir: string, path: string): string {
   // A NUL byte ends Redis' message.
   const shown = said.replaceAll("got: '\n'", "got: '\\x0a'").replaceAll("got: '\n", "got: '\\x00'\n");
   const known = shown.replaceAll(/got: 00..$/gm, 'got: 00'); // Redis prints stale buffer contents here
-  // sextet refuses a length of 2 GiB before it reads the string (docs/DIFFERENCES.md).
+  // sextet refuses a length of 2 GiB before it reads the string (docs/reference/DIFFERENCES.md).
   const limited = known.replaceAll(/^0x.*Expected to read (string of )?\d{10,} bytes.*/gm, 'A huge length');
   const counted = path === MANIFEST ? limited.replaceAll(/ok_up_to_line=\d+/g, '') : limited;
   const lines = counted.replaceAll(dir, 'FOLDER').split('\n').map(printableBytes);

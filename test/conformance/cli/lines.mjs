@@ -1,6 +1,6 @@
 /**
  * Command lines for redis-cli, as shell text. Each one names the port $P, so none can reach another server.
- * The differences that docs/CLI.md lists are not generated.
+ * The differences that docs/reference/CLI.md lists are not generated.
  */
 import fc from 'fast-check';
 

@@ -14,7 +14,7 @@ import { until } from '../../support/until.mjs';
 
 const checks = new Checks();
 
-/** The exporter's metrics that the port does not serve. docs/CONTAINERS.md lists them. */
+/** The exporter's metrics that the port does not serve. docs/operate/CONTAINERS.md lists them. */
 const NOT_SERVED = /^redis_(exporter_|target_scrape|last_key_groups|sentinel_master_(ok_|ckquorum))/;
 /** Values that change between the two scrapes, partly because the exporter is a client. */
 const VOLATILE =

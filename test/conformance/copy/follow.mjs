@@ -149,7 +149,7 @@ async function readSide(side) {
 
 /**
  * A target that has lost a deletion has a key whose writer the follower cannot know. The follower keeps such keys and
- * reports their number (docs/COPY.md). This deletes them as the user would, but only if that number is right.
+ * reports their number (docs/operate/COPY.md). This deletes them as the user would, but only if that number is right.
  */
 async function deleteReportedKeys(output, inSource, inTarget) {
   const reported = [...output.matchAll(/(\d+) keys? of the target may have been deleted/g)].at(-1)?.[1];

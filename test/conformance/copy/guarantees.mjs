@@ -1,5 +1,6 @@
 /**
- * The six guarantees of docs/COPY.md, checked with the CLI against real servers, sentinels and "managed" servers.
+ * The six guarantees of docs/operate/COPY.md, checked with the CLI against real servers, sentinels and "managed"
+ * servers.
  *
  *   --server KIND   real, valkey, redis8 or ours. Default: real
  *   --only A,B      the cases whose names contain one of these texts

@@ -1,7 +1,7 @@
 /**
- * The places where sextet deliberately differs from Redis 7.0.15 (docs/DIFFERENCES.md), as the comparison runners
- * allow them. Each allowance applies only if the requests of a case can cause the difference. `text` is those requests
- * joined by spaces, which includes the source of scripts.
+ * The places where sextet deliberately differs from Redis 7.0.15 (docs/reference/DIFFERENCES.md), as the comparison
+ * runners allow them. Each allowance applies only if the requests of a case can cause the difference. `text` is those
+ * requests joined by spaces, which includes the source of scripts.
  */
 import { isDescription } from '../../support/prose.mjs';
 
@@ -31,7 +31,7 @@ export function wokeWithoutEntries(text, theirs, ours) {
   return /\bBLOCK\b/i.test(text) && REMOVES_ENTRIES.test(text) && isPrefix && hasNoEntries(theirs[ours.length]);
 }
 
-/** Whether two replies differ only in the wording of HELP, or as docs/PROFILES.md lists for the profile. */
+/** Whether two replies differ only in the wording of HELP, or as docs/reference/PROFILES.md lists for the profile. */
 export function isProfileDeparture(profile, args, theirs, ours) {
   if (!Array.isArray(theirs) || !Array.isArray(ours)) return false;
   const [name, subcommand] = args.slice(0, 2).map((arg) => arg.toUpperCase());

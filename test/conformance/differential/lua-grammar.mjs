@@ -114,7 +114,7 @@ const NESTED = {
   n: ['$n + $n', '$n - $n', '$n * $n', '$n / $n', '$n % $n', '-$n', '$n ^ 2', '#$s', '#$t', 'math.floor($n)',
       'math.ceil($n)',
       'math.abs($n)', 'math.max($n, $n)', 'math.min($n, $n, $n)',
-      // Which of two bad arguments fmod and ldexp report is a known difference (docs/DIFFERENCES.md).
+      // Which of two bad arguments fmod and ldexp report is a known difference (docs/reference/DIFFERENCES.md).
       'math.fmod(($n) * 1, $n)', 'math.sqrt($n)', 'tonumber($s)',
       'tonumber($s, $i)', 'string.byte($s, $i)', 'string.len($s)', "select('#', $v, $v)", 'table.getn($t)',
       'table.maxn($t)',
@@ -134,14 +134,14 @@ const NESTED = {
       "string.format('%.14g', math.exp($w))", "string.format('%.10g', math.log(1 + math.abs($w * $w)))",
       'redis.REDIS_VERSION', '($s):gsub($p, $r, $w)'],
   t: ['{$v, $v}', '{$v, $v, $v}', '{[$k] = $v, [$k] = $v}', '{a = $v, b = $v}', '{err = $s}', '{ok = $s}',
-      // The sign of a NaN in this reply is a known difference (docs/DIFFERENCES.md).
+      // The sign of a NaN in this reply is a known difference (docs/reference/DIFFERENCES.md).
       '{double = (function(number) return number ~= number and 0 or number end)($n)}',
       '{map = $t}', '{set = $t}', '{big_number = $s}', '{verbatim_string = {string = $s, format = $s}}',
       'cjson.decode($s)',
       'redis.error_reply($s)', 'redis.status_reply($s)', '{$f($v)}', '{unpack($t)}', '{unpack($t, $w, $w)}',
       '{string.byte($s, 1, 5)}',
       '{cmsgpack.unpack(cmsgpack.pack($v, $v))}', '{string.find($s, $p, $i, $b)}', 'setmetatable($t, {__index = $t})',
-      // Only Redis asks `__index` for this field (docs/DIFFERENCES.md).
+      // Only Redis asks `__index` for this field (docs/reference/DIFFERENCES.md).
       "setmetatable($t, {__index = function(t, key) if key ~= 'ignore_error_stats_update' then return $v end end})",
       '{err = $s, ignore_error_stats_update = $b}',
       '{redis.pcall($c)}',

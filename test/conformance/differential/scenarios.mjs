@@ -8,7 +8,7 @@
  * INFO statistics and the final digest. A scenario fails if it differs in three runs, and is then shrunk.
  *
  * themes.mjs has the commands. Three themes are off by default: `time` sleeps, and `replies` and `copies` trigger the
- * differences in CLIENT REPLY, SUBSCRIBE and CLIENT TRACKING that docs/DIFFERENCES.md lists.
+ * differences in CLIENT REPLY, SUBSCRIBE and CLIENT TRACKING that docs/reference/DIFFERENCES.md lists.
  */
 import { parseArgs } from 'node:util';
 import { makeRequest, parseLine, Random } from './grammar.mjs';

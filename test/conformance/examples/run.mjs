@@ -129,7 +129,7 @@ async function django(dir) {
   return expectPassed(await run(copyExample('django', dir), join(dir, 'venv/bin/pytest'), ['-q'], { variables }), 1);
 }
 
-/** Makes the edit that docs/RECIPES.md suggests. */
+/** Makes the edit that docs/testing/RECIPES.md suggests. */
 function plantRace(path, correct, racy) {
   writeFileSync(path, readFileSync(path, 'utf8').replace(correct, racy));
 }

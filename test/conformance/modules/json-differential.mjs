@@ -4,7 +4,8 @@
  *
  *   node test/conformance/modules/json-differential.mjs [--commands 200000] [--seed 1]
  *
- * A difference is accepted only if `departure` recognises it as one of those in docs/MODULES.md. They are counted.
+ * A difference is accepted only if `departure` recognises it as one of those in docs/data-types/MODULES.md. They are
+ * counted.
  */
 import { isDeepStrictEqual, parseArgs } from 'node:util';
 import { printSummary } from '../../support/checks.mjs';

@@ -9,7 +9,7 @@ const utf8 = (text) => Buffer.from(text).toString('latin1');
 
 export const KEYS = ['doc1', 'doc2', 'doc3'];
 
-/** No name is a prefix of another, because RedisJSON then fails to delete both (docs/MODULES.md). */
+/** No name is a prefix of another, because RedisJSON then fails to delete both (docs/data-types/MODULES.md). */
 const NAMES = ['a', 'b', 'c', 'd', '7', '3', 'long_member_name', 'x-y'];
 const NUMBERS = (
   '0 1 2 3 -1 7 100 0.0 1.0 2.5 -0 -0.5 1e2 1E-7 0.00001 1e15 1e16 1.5e300 4294967296 140737488355327 140737488355328 ' +

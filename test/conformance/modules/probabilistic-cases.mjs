@@ -1,8 +1,9 @@
 /**
  * Seeded random command sequences for the bloom module. Filters are small, so that they fill up and grow.
  *
- * The sequences avoid the differences in docs/MODULES.md: a t-digest never has exactly one observation, a bad increment
- * of TOPK.INCRBY is always the last, and the decay of a top-k list is 1 or nearly 0, so that chance plays no part.
+ * The sequences avoid the differences in docs/data-types/MODULES.md: a t-digest never has exactly one observation, a
+ * bad increment of TOPK.INCRBY is always the last, and the decay of a top-k list is 1 or nearly 0, so that chance plays
+ * no part.
  */
 import { seeded } from '../../golden/seeded.mjs';
 

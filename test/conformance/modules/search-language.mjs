@@ -5,7 +5,8 @@
  *   node test/conformance/modules/search-language.mjs [--commands 20000] [--seed 1] [--only explain] [--record]
  *
  * `--commands` counts for each generator. `--record` saves the real replies for test/modules/search/language.test.ts.
- * A difference is accepted only if `departure` recognises it as one in docs/SEARCH-QUERIES.md. They are counted.
+ * A difference is accepted only if `departure` recognises it as one in docs/data-types/SEARCH-QUERIES.md. They are
+ * counted.
  */
 import { writeFileSync } from 'node:fs';
 import { isDeepStrictEqual, parseArgs } from 'node:util';

@@ -17,13 +17,13 @@ const read = (...path) => readFileSync(join(PROJECT, ...path), 'utf8');
 const oneLine = (text) => text.replace(/\s+/g, ' ');
 
 export async function checkRules(checks) {
-  const [course, limits] = read('docs/PROJECT.md').split('## Limits');
-  const formats = read('docs/PROJECT-FORMATS.md');
+  const [course, limits] = read('docs/learn/PROJECT.md').split('## Limits');
+  const formats = read('docs/learn/PROJECT-FORMATS.md');
   const quotes = RULES.map(([quote]) => quote);
   const entries = RULES.flatMap(([, ...rest]) => rest);
 
   await checks.check('each rule and each limit is a quotation from the manual', () => {
-    const pages = oneLine(course + formats + read('docs/PROJECT-LIVE.md'));
+    const pages = oneLine(course + formats + read('docs/learn/PROJECT-LIVE.md'));
     const unknown = quotes.filter((quote) => !pages.includes(quote));
     const unnamed = entries.filter(({ limit }) => limit && !oneLine(limits).includes(limit));
     expectSame([...unknown, ...unnamed], [], 'not in the manual');

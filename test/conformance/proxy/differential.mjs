@@ -40,7 +40,7 @@ const CONSTANTS = {
 };
 const CLEAN_UP = `CONFIG SET requirepass '' slowlog-log-slower-than -1; ACL DELUSER u; ACL LOG RESET; SLOWLOG RESET
   SCRIPT FLUSH; FUNCTION FLUSH; FLUSHALL`;
-/** The refusals that docs/PROXY.md lists. The standalone server must not run such a command either. */
+/** The refusals that docs/operate/PROXY.md lists. The standalone server must not run such a command either. */
 const DOCUMENTED =
   /^-(CROSSSLOT|ERR (DB index is out of range: a cluster|DB .* 0 and 0$|.* through the proxy|WAITAOF cannot cover))/;
 /** A malformed form of these could block forever, lock the test out, get several replies or be refused in MULTI. */
@@ -50,8 +50,8 @@ const NEVER_MALFORMED = new RegExp(
   'i',
 );
 /**
- * Faults of the real servers. The newer ones accept a name with a NUL byte (docs/PROFILES.md). Valkey copies a line
- * break into an error of FUNCTION LIST, which breaks the connection's framing.
+ * Faults of the real servers. The newer ones accept a name with a NUL byte (docs/reference/PROFILES.md). Valkey copies
+ * a line break into an error of FUNCTION LIST, which breaks the connection's framing.
  */
 const MISHANDLED = /(setname|lib-name|lib-ver) a\0b|^function list a\r\nb/i;
 

@@ -2,7 +2,7 @@
  * Runs redis-py's tests for a standalone server through a proxy with two workers:
  * `node test/conformance/proxy/redis-py.mjs`. It downloads the package.
  *
- * A test may fail only with a refusal that docs/PROXY.md describes, or for a reason in KNOWN.
+ * A test may fail only with a refusal that docs/operate/PROXY.md describes, or for a reason in KNOWN.
  *
  *    --profile redis-8   a profile, a list of them, or all
  *    --protocol 3        2, 3 or 2,3

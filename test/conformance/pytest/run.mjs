@@ -69,13 +69,13 @@ async function example(checks) {
     const text = await pytest(['-x'], { exitCode: 1, variables: { ...variables, PATH: BIN } });
     expect(/^sextet needs Node.js [\d.]+ or later, but 'node' was not found.*\[nodejs\]/m.test(text), text);
   });
-  await checks.check('the code in docs/PYTEST.md is part of the example or a recipe', () => {
+  await checks.check('the code in docs/testing/PYTEST.md is part of the example or a recipe', () => {
     const source = ['python/example', 'python/recipes']
       .flatMap((folder) => readdirSync(join(PROJECT, folder)).map((name) => join(PROJECT, folder, name)))
       .filter((path) => path.endsWith('.py'))
       .map((path) => readFileSync(path, 'utf8'))
       .join('');
-    const blocks = readFileSync(join(PROJECT, 'docs/PYTEST.md'), 'utf8').match(/(?<=```python\n)[^`]*/g);
+    const blocks = readFileSync(join(PROJECT, 'docs/testing/PYTEST.md'), 'utf8').match(/(?<=```python\n)[^`]*/g);
     for (const code of blocks) expect(source.includes(code), code);
   });
 }

@@ -1,6 +1,6 @@
 /**
  * `npm run conformance:cli`: drives a server with the real redis-cli or valkey-cli, through each mode of the client.
- * `--help` has the options, and docs/CONFORMANCE.md the rest.
+ * `--help` has the options, and docs/conformance/CONFORMANCE.md the rest.
  */
 import { parseArgs } from 'node:util';
 import { printSummary } from '../../support/checks.mjs';

@@ -127,7 +127,7 @@ async function installFromNpm(checks, { dir, variables, read }) {
 }
 
 async function installFromIndex(checks, { dir, index, read }) {
-  const [app, page] = [emptyProject(dir, 'app'), read('docs/PYTEST.md')];
+  const [app, page] = [emptyProject(dir, 'app'), read('docs/testing/PYTEST.md')];
   const PATH = `${join(app, 'venv/bin')}:${process.env.PATH}`;
   await checks.check("the manual's line installs the wheel by name", async () => {
     const install = commandsOf(page).find((command) => command.startsWith('pip install'));

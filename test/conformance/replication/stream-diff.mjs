@@ -59,7 +59,7 @@ const trees = [
 ].map(parseLine);
 /** These would disconnect the listener, or pause writes until it acknowledges them, which it never does. */
 const ENDS_STREAM = /^(CLIENT KILL ID |FAILOVER(?! ABORT)|REPLICAOF \S* \d+$)/i;
-/** Unlike Redis, sextet propagates a read of a consumer's pending entries (docs/DIFFERENCES.md). */
+/** Unlike Redis, sextet propagates a read of a consumer's pending entries (docs/reference/DIFFERENCES.md). */
 const REREADS = /^XREADGROUP .*STREAMS (?!\S* >$|\S* \S* > >$)/is;
 const pools = { ...POOLS, ...EXPIRING_POOLS };
 

@@ -1,6 +1,6 @@
 /**
  * The commands of one round of the differential test, and the form in which replies are compared. What is left out here
- * is listed under "Limits and differences" in docs/SEARCH.md.
+ * is listed under "Limits and differences" in docs/data-types/SEARCH.md.
  */
 import { decodeTagged } from '../../support/resp.mjs';
 import { SearchGenerator } from './generator.mjs';

@@ -1,4 +1,4 @@
-/** Random TimeSeries commands. They avoid the differences that docs/TIMESERIES.md lists. */
+/** Random TimeSeries commands. They avoid the differences that docs/data-types/TIMESERIES.md lists. */
 import { drawFrom, times } from './draw.mjs';
 import { KEYS } from './set-cases.mjs';
 

@@ -3,20 +3,12 @@
  * Jest is not a dependency, so Vitest with `--globals` runs the `sextet/jest` tests.
  * The real Jest and Mocha run in test/conformance/runners.
  */
-import {
-  copyFileSync,
-  mkdtempSync,
-  readdirSync,
-  readFileSync,
-  realpathSync,
-  rmSync,
-  symlinkSync,
-  writeFileSync,
-} from 'node:fs';
+import { copyFileSync, mkdtempSync, readFileSync, realpathSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { readApi } from '../../../scripts/api-docs.mjs';
+import { listPages } from '../../../scripts/manual.mjs';
 import { withoutIncludes } from '../../../scripts/include-examples.mjs';
 import { freePort } from '../../support/launcher.mjs';
 import { projectWithSextet, run } from './installed.js';
@@ -59,14 +51,14 @@ const SUITES = {
   ),
 };
 
-/** An example for a runner in docs/IN-TESTS.md. */
+/** An example for a runner in docs/testing/IN-TESTS.md. */
 function exampleFor(runner: string, index = 0): string {
-  const page = readFileSync(join(ROOT, 'docs', 'IN-TESTS.md'), 'utf8');
+  const page = readFileSync(join(ROOT, 'docs/testing/IN-TESTS.md'), 'utf8');
   const blocks = [...page.matchAll(/^```m?[jt]s\n(.*?)^```/gms)].map(([, code = '']) => code);
   return blocks.filter((code) => code.includes(`from 'sextet/${runner}'`))[index] ?? `no example for ${runner}`;
 }
 
-/** One test file with all the examples that docs/API.md gives for a module, each in its own block. */
+/** One test file with all the examples that docs/reference/API.md gives for a module, each in its own block. */
 function referenceExamples(module: string, imports: string): string {
   const { entries } = readApi().find(({ names }) => names.includes(module))!;
   const exported = entries.filter(({ isValue }) => isValue);
@@ -336,9 +328,9 @@ function withUntypedParameters(page) {
 }
 
 test('every example in the docs type-checks under strict', () => {
-  const pages = ['README.md', ...readdirSync(join(ROOT, 'docs')).map((name) => `docs/${name}`)];
+  const pages = ['README.md', ...listPages()];
   const guides = pages
-    .filter((path) => path.endsWith('.md') && path !== 'docs/API.md')
+    .filter((path) => path !== 'docs/reference/API.md')
     .map((path) => withoutIncludes(readFileSync(join(ROOT, path), 'utf8'))) // those run in their own projects
     // This walkthrough is one JavaScript program and edits to it, which finding-bugs.test.ts runs.
     .filter((page) => !page.startsWith('# Finding bugs'))

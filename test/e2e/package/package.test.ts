@@ -55,7 +55,7 @@ test('the package has no test, source or configuration file that a glob such as 
 
 test("the package has every page of the manual except the contributors' pages", () => {
   for (const { title, pages } of readManual())
-    for (const { path } of pages) expect(existsSync(join(installed, path)), path).toBe(title !== 'Contributing');
+    for (const { path } of pages) expect(existsSync(join(installed, path)), path).toBe(title !== 'Internals');
 });
 
 test('no page in the package links to a file outside it', () => {

@@ -1,4 +1,7 @@
-/** JSON commands on a whole node: what golden replies cannot show, and the differences listed in docs/MODULES.md. */
+/**
+ * JSON commands on a whole node: what golden replies cannot show, and the differences listed in
+ * docs/data-types/MODULES.md.
+ */
 import { describe, expect, test, vi } from 'vitest';
 import { JsonSlots } from '../../../src/modules/json/document/slots.js';
 import { JsonGenerator, KEYS } from '../../conformance/modules/json-generator.mjs';

@@ -289,6 +289,6 @@ test('encoding version 9 is refused by name', () => {
 
 test('the examples of the manual run', () => {
   const { run } = start();
-  const page = readFileSync(new URL('../../../docs/TIMESERIES.md', import.meta.url), 'utf8');
+  const page = readFileSync(new URL('../../../docs/data-types/TIMESERIES.md', import.meta.url), 'utf8');
   for (const line of page.match(/(?<=`)TS\.[^`]+/g)!) expect(run(line), line).not.toMatch(/ERR/);
 });

@@ -42,7 +42,10 @@ const GLOBAL_READS = [
 const UNORDERED = /^(HGETALL|HKEYS|HVALS|SMEMBERS|SDIFF|SINTER|SUNION|FT\.SEARCH|FT\.SYNDUMP) /;
 /** These describe the memory of one server. */
 const LAYOUT = /(radix-tree-keys|radix-tree-nodes|memoryUsage|chunkCount)\r\n:\d+/g;
-/** No command that a real replica accepts can set these, so only an RDB file has them. See docs/DIFFERENCES.md. */
+/**
+ * No command that a real replica accepts can set these, so only an RDB file has them. See
+ * docs/reference/DIFFERENCES.md.
+ */
 const ACTIVITY = /(seen-time|active-time|iids-added|iids-duplicates)\r\n:-?\d+/g;
 /** PFCOUNT on a replica caches its result in these bytes of the value. */
 const CACHED_CARDINALITY = /(HYLL.{4}).{8}/s;

@@ -19,7 +19,7 @@ describe('the catalogue', () => {
 
   it.each(EXERCISES)('has a link to $name in TEACHING.md', ({ name, title, lesson }) => {
     const at = LESSONS.findIndex((one) => one.name === lesson);
-    expect(readFileSync(new URL('../../../docs/TEACHING.md', import.meta.url), 'utf8')).toContain(
+    expect(readFileSync(new URL('../../../docs/learn/TEACHING.md', import.meta.url), 'utf8')).toContain(
       `[${title}](http://127.0.0.1:8379/#exercise=${name}) | ${at + 1}. ${LESSONS[at]!.title} |`,
     );
   });

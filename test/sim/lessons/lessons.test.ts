@@ -11,8 +11,8 @@ import type { Action, Snapshot } from '../../../src/sim/playback/types.js';
 import { STAGES } from '../../../src/tools/project/grade.js';
 import { LessonDriver } from './lesson-driver.js';
 
-const TEACHING = readFileSync(new URL('../../../docs/TEACHING.md', import.meta.url), 'utf8');
-const ANSWERS = readFileSync(new URL('../../../docs/ANSWERS.md', import.meta.url), 'utf8');
+const TEACHING = readFileSync(new URL('../../../docs/learn/TEACHING.md', import.meta.url), 'utf8');
+const ANSWERS = readFileSync(new URL('../../../docs/learn/ANSWERS.md', import.meta.url), 'utf8');
 
 const nodeIn = ({ nodes }: Snapshot, name: string) => nodes.find((node) => node.name === name)!;
 

@@ -1,6 +1,6 @@
 /**
  * Renders a CLUSTER EXPLAIN reply: the summary, the rule that applies, the remaining fields and the related nodes.
- * Empty fields are omitted. docs/EXPLAIN.md documents the fields.
+ * Empty fields are omitted. docs/learn/EXPLAIN.md documents the fields.
  */
 import type { JSX } from 'preact';
 import type { Answer, Fact, Question } from '../../../sim/playback/types.js';

@@ -1,4 +1,6 @@
-/** The cluster, the writers and the tool of one simulated run, and the checks of the promise in docs/CLI.md. */
+/**
+ * The cluster, the writers and the tool of one simulated run, and the checks of the promise in docs/reference/CLI.md.
+ */
 import type { ProfileName } from '../../../base/profiles.js';
 import { field, parseInfo } from '../../../client/info.js';
 import type { Node } from '../../../node/node.js';

@@ -1,6 +1,6 @@
 /**
- * Seeded runs of `sextet copy` between simulated deployments, which check the guarantees of docs/COPY.md. A seed draws
- * the shapes, profiles and permissions of both sides, and one of four scripts:
+ * Seeded runs of `sextet copy` between simulated deployments, which check the guarantees of docs/operate/COPY.md. A
+ * seed draws the shapes, profiles and permissions of both sides, and one of four scripts:
  *
  *   refusal   a copy that must not start, or a dry run ─▶ nothing has changed
  *   once      faults during a single copy ─▶ exit code 0 only with all keys

@@ -1,13 +1,19 @@
 /** The differences that the manual lists. Each needs its evidence, and excuses only a part of the views. */
 
-/** Valkey logs this when it undoes RESET or FORGET (docs/PROFILES.md). After FORGET, its nodes then never settle. */
+/**
+ * Valkey logs this when it undoes RESET or FORGET (docs/reference/PROFILES.md). After FORGET, its nodes then never
+ * settle.
+ */
 export const VALKEY_MEET = 'Sending MEET packet';
 
 const withoutKeys = (view) => view.replace(/^\d+ keys/, '');
 const withoutPrimaries = (view) => withoutKeys(view).replaceAll(/replica of [^;]+/g, 'replica');
 const onlyMembers = (view) => withoutKeys(view).replaceAll(/ (primary|replica)[^;]*/g, '');
 
-/** The start of a row in docs/DIFFERENCES.md, sextet's log line, and the part of a view that must still be equal. */
+/**
+ * The start of a row in docs/reference/DIFFERENCES.md, sextet's log line, and the part of a view that must still be
+ * equal.
+ */
 // biome-ignore format: a table
 const ROWS = [
   ["A replica syncs from any node at its primary's address",  /Refusing to sync: /,                 withoutKeys],

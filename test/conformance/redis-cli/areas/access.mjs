@@ -168,7 +168,7 @@ const refused = (name, optionsOf, expected) =>
 async function expectRefused(t, to, expected = /^(Could not (connect|negotiate)|Error|I\/O error)/m) {
   const run = await t.start('set cli:k v', { to, input: '' }).ended;
   // In TLS 1.3 the client sends its command before the server has judged it. Without an alert (see
-  // docs/DIFFERENCES.md), it then writes to a closed socket.
+  // docs/reference/DIFFERENCES.md), it then writes to a closed socket.
   if (run.code !== 'SIGPIPE') run.expect(expected).expectSame(run.code, 1, 'exit code');
   else run.expect('');
   await t.holds('GET cli:k', null);
