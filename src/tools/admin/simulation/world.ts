@@ -1,5 +1,5 @@
 /**
- * The cluster, the writers and the tool of one simulated run, and the checks of the promise in docs/reference/CLI.md.
+ * The cluster, writers and tool of one simulated run, and the checks of the promise in docs/cluster/CHANGING.md.
  */
 import type { ProfileName } from '../../../base/profiles.js';
 import { field, parseInfo } from '../../../client/info.js';
