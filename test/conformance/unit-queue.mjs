@@ -10,8 +10,8 @@
  * Each job is a worker with its own number and ports, so any runners can run at the same time.
  *
  * Many official tests depend on short timeouts, and fail on a busy machine with the real server too. So when all units
- * have ended, each failed unit runs once more, alone, and only that run counts. A crash or a hang is never the fault
- * of a busy machine, so its unit gets no second run.
+ * have ended, each failed unit runs once more, alone, and only that run counts. A crash, a hang or a difference in
+ * data can be a rare fault that a second run would miss, so its unit fails at once.
  */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -27,6 +27,12 @@ const PORTS_PER_WORKER = 128;
 const HARNESS_PORTS = 32;
 /** How Tcl reports a server that is gone. A process that a signal has killed writes no crash report. */
 const LOST_SERVER = /I\/O error reading reply|connection refused|connection reset|broken pipe/i;
+/** How the suites report that a replica, or a server that has loaded its files, has other data than the original. */
+const DIFFERENT_DATA = [
+  // Many assertions print only the two results of DEBUG DIGEST.
+  /\b[0-9a-f]{40}'? (eq|to be equal to|is not equal to) '?[0-9a-f]{40}\b/,
+  /digest|inconsisten|not consistent|different data|data integrity|Replica desync|but actual content is/i,
+];
 
 export const queueOptions = (jobs) => ({
   jobs: { type: 'string', default: String(jobs) },
@@ -91,9 +97,10 @@ async function attempt(run, unit, limitMs) {
   }
 }
 
-function deservesSecondRun({ problems, failed, ending = '', hasCrashed, timedOut }) {
+export function deservesSecondRun({ problems, failed, ending = '', hasCrashed, timedOut }) {
   const messages = [ending, ...problems.map(({ key }) => failureOf(failed, key)?.why ?? '')];
-  return problems.length > 0 && !hasCrashed && !timedOut && !messages.some((text) => LOST_SERVER.test(text));
+  const isFinal = (text) => [LOST_SERVER, ...DIFFERENT_DATA].some((pattern) => pattern.test(text));
+  return problems.length > 0 && !hasCrashed && !timedOut && !messages.some(isFinal);
 }
 
 /**

@@ -4,6 +4,7 @@ import { appendFileSync, cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, w
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
+import { deservesSecondRun } from '../conformance/unit-queue.mjs';
 import { PROJECT } from './programs.mjs';
 
 const QUEUE = ['unit-queue.mjs', 'baseline.mjs', 'durations.json'];
@@ -28,9 +29,11 @@ const run = async (unit) => {
   while (isFirstRun && options.jobs === '2' && !readFileSync('ran.txt', 'utf8').includes('+')) await setImmediate();
   running--;
   const passes = event === undefined || event === 'logs a crash' || (event === 'fails once' && !isFirstRun);
-  const failed = [{ name: 'b', why: 'a wrong reply' }, { name: 'a', why: 'I/O error reading reply' }];
+  const why = { 'loses its server': 'I/O error reading reply',
+    'finds different data': 'Master and slave data digest are different' }[event];
+  const failed = why ? [{ name: 'b', why: 'a wrong reply' }, { name: 'a', why }] : [];
   if (event === 'is terminated') await new Promise((resolve) => process.once('SIGTERM', resolve).emit('SIGTERM'));
-  return { unit, passed: passes ? ['a', 'b'] : [], failed: event === 'loses its server' ? failed : [],
+  return { unit, passed: passes ? ['a', 'b'] : [], failed,
     crashReports: event === 'logs a crash' ? [{ log: 'stdout', text: 'TypeError' }] : [],
     hasCrashed: event === 'crashes', timedOut: event === 'hangs', seconds: 0 };
 };
@@ -83,12 +86,25 @@ test('a unit that always fails fails the run', () => {
   expect(output).toMatch(/\nofficial-x: SECOND RUN: failed again after 1 :: a\n.*\n2 passed, 1 failed\n$/s);
 });
 
-test.each(['crashes', 'logs a crash', 'hangs', 'loses its server', 'is terminated'])(
+test.each(['crashes', 'logs a crash', 'hangs', 'loses its server', 'finds different data', 'is terminated'])(
   'a unit that %s gets no second run',
   (event) => {
     expect(project().run({ x1: event }, 'official-x', '--jobs', '1')).toMatchObject({ status: 1, ran: 'x1 x2' });
   },
 );
+
+const [DIGEST, OTHER_DIGEST] = ['1a', '2b'].map((byte) => byte.repeat(20));
+
+test.each([
+  [`Expected '${DIGEST}' to be equal to '${OTHER_DIGEST}'`, false],
+  [`Expected ${DIGEST} eq ${OTHER_DIGEST} (context: type eval line 9 cmd {assert {$d1 eq $d2}})`, false],
+  ['Master - Replica inconsistency, Run diff -u against /tmp/repldump*.txt for more info', false],
+  ['The three instances have different data sets', false],
+  ['cluster config did not reach a consistent state', true],
+  [`Node ${DIGEST} was not marked as failing`, true],
+])('the failure "%s" gets a second run: %s', (why, expected) => {
+  expect(deservesSecondRun({ problems: [{ key: '1 :: a' }], failed: [{ name: 'a', why }] })).toBe(expected);
+});
 
 test('each tier runs its own commands, also if they have just passed', () => {
   const { run } = project();
