@@ -65,11 +65,7 @@ async function race(requests: string, port: number, ...flags: string[]) {
   writeFileSync(join(cwd, 'a.http'), requests);
   const command = [process.execPath, '-e', APPLICATION, String(port)];
   const env = { PATH: process.env.PATH, CACHE_URL: `redis://127.0.0.1:${port}` };
-  const { code, stdout } = await runRace(['a.http', '--json', ...flags, '--', ...command], {
-    cwd,
-    env,
-    own: `${port}`,
-  });
+  const { code, stdout } = await runRace(['a.http', '--json', ...flags, '--', ...command], { cwd, env });
   return { code, ...JSON.parse(stdout) };
 }
 

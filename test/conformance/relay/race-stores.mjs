@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
 import { startServer } from '../../support/launcher.mjs';
 import { freePort } from '../../support/ports.mjs';
-import { blamesForeignRedis, runRace } from '../../support/run-race.mjs';
+import { runRace } from '../../support/run-race.mjs';
 import { load } from './packages.mjs';
 
 /** The shell stays, so that the server is a descendant, as under `npm start`. */
@@ -16,18 +16,14 @@ const NO_WARNING = /^(?!.*(Only --reset|A program connected))/s;
 const OLD_PG_DUMP = '#!/bin/sh\necho "pg_dump: error: aborting because of server version mismatch" >&2; exit 1';
 
 /** `files` are in the working directory, which is also first on the PATH. */
-async function race({ settings = {}, files, flags = [] }, exitCode, pattern = /./) {
+async function race({ settings = {}, files, flags = [], redisPid }, exitCode, pattern = /./) {
   const cwd = mkdtempSync(join(tmpdir(), 'sextet-race-'));
   // Another test could take a port that `race` has picked while the application starts.
   const request = `POST http://127.0.0.1:${await freePort()}/buy`;
   const all = { 'a.http': request, '.env': '', 'settings.json': JSON.stringify(settings), ...files };
   for (const [name, text] of Object.entries(all)) writeFileSync(join(cwd, name), text, { mode: 0o700 });
   const env = { PATH: cwd + delimiter + process.env.PATH };
-  const { code, output } = await runRace(['a.http', ...flags, '--', ...COMMAND], {
-    cwd,
-    env,
-    own: JSON.stringify(all),
-  });
+  const { code, output } = await runRace(['a.http', ...flags, '--', ...COMMAND], { cwd, env, redisPid });
   rmSync(cwd, { recursive: true });
   assert(code === exitCode && pattern.test(output) && !output.includes('secret'), `exit code ${code}\n${output}`);
   return output;
@@ -52,6 +48,7 @@ async function redisChecks(checks) {
   const server = await startServer({ kind: 'real', config: { unixsocket: 'redis.sock' } });
   const url = `redis://127.0.0.1:${server.port}`;
   const redis = new (load('ioredis'))(url);
+  const raceWithRedis = (setting, ...expected) => race({ redisPid: server.pid, ...setting }, ...expected);
   const checkUntouched = (title, run) =>
     checks.check(`race: ${title}`, async () => {
       await redis.flushall();
@@ -59,11 +56,11 @@ async function redisChecks(checks) {
       assert.doesNotMatch(await redis.info('keyspace'), /keys=/);
     });
   await checkUntouched('a broker in .env gets no job', () =>
-    race({ files: { '.env': `BASE=${url}\nCELERY_BROKER_URL=\${BASE}/3` } }, 0),
+    raceWithRedis({ files: { '.env': `BASE=${url}\nCELERY_BROKER_URL=\${BASE}/3` } }, 0),
   );
   await checkUntouched('an application that ignores REDIS_URL gets no request', async () => {
-    await race({ settings: { cache: url } }, 1, /your own Redis at .*\(redis-server\)/);
-    await race({ settings: { cache: join(server.dir, 'redis.sock') } }, 1, /your own Redis at .*redis\.sock/);
+    await raceWithRedis({ settings: { cache: url } }, 1, /your own Redis at .*\(redis-server\)/);
+    await raceWithRedis({ settings: { cache: join(server.dir, 'redis.sock') } }, 1, /your own Redis at .*redis\.sock/);
   });
   await checks.check('race: a connection for a single command stops the search', async () => {
     const stopped = new RegExp(`your own Redis at 127.0.0.1:${server.port}\\b.* so it was stopped`);
@@ -71,28 +68,31 @@ async function redisChecks(checks) {
     // On a busy machine, `race` can see the connection while it is open. That stop is right too, but infers nothing.
     for (let run = 0; run < 10 && !output.includes('inferred'); run++) {
       await redis.del('visits');
-      output = await race({ settings: { counterPort: server.port } }, 1, stopped);
+      output = await raceWithRedis({ settings: { counterPort: server.port } }, 1, stopped);
     }
     assert.match(output, /so it was stopped.*\n.*inferred/);
-    assert(blamesForeignRedis(output, ''), 'a test that does not own that Redis would not try again');
     assert((await redis.get('visits')) <= 3);
   });
+  await checks.check('race: the Redis of another test stops nothing', async () => {
+    await race({ settings: { counterPort: server.port } }, 0, NO_WARNING);
+  });
   await checks.check('race: a connection for a single command warns if only --reset permits it', async () => {
-    await race({ settings: { counterPort: server.port }, flags: ['--reset', 'true'] }, 0, /Warning: Only --reset/);
+    const setting = { settings: { counterPort: server.port }, flags: ['--reset', 'true'] };
+    await raceWithRedis(setting, 0, /Warning: Only --reset/);
   });
   await checks.check("race: a lock with a short TTL fails beside another program's connections", async () => {
     const ping = () => once(connect(server.port, '127.0.0.1').end('PING\r\n').resume(), 'close');
     for (let i = 0; i < 1800; i++) await ping();
     const timer = setInterval(ping, 5);
     const setting = { settings: { lockMs: 1000 }, files: { '.env': `OTHER_URL=${url}` } };
-    await race(setting, 1, /1 failed/).finally(() => clearInterval(timer));
+    await raceWithRedis(setting, 1, /1 failed/).finally(() => clearInterval(timer));
   });
   await checks.check('race: the --allow of a stop permits that store and no other', async () => {
     const cache = join(server.dir, 'redis.sock');
-    const flags = adviceIn(await race({ settings: { cache } }, 1));
+    const flags = adviceIn(await raceWithRedis({ settings: { cache } }, 1));
     const settings = { cache, counterPort: server.port };
-    flags.push(...adviceIn(await race({ settings, flags }, 1, /your own Redis at 127/)));
-    await race({ settings, flags, files: { '.env': `CELERY_BROKER_URL=${url}/3` } }, 0, NO_WARNING);
+    flags.push(...adviceIn(await raceWithRedis({ settings, flags }, 1, /your own Redis at 127/)));
+    await raceWithRedis({ settings, flags, files: { '.env': `CELERY_BROKER_URL=${url}/3` } }, 0, NO_WARNING);
   });
   await checks.check('race: mail and a store of --reset keep working, and are named', async () => {
     const mail = createServer((socket) => socket.resume()).listen(0, '127.0.0.1');
@@ -101,9 +101,9 @@ async function redisChecks(checks) {
     const files = { '.env': `CELERY_BROKER_URL=${url}/3`, 'reset.sh': `redis-cli -p ${server.port} flushall` };
     const named = new RegExp(`also connected to (?=.*:${server.port})(?=.*:${settings.mailPort})`);
     const flags = ['--reset', './reset.sh', '--json'];
-    const output = await race({ settings, files, flags }, 0, named);
+    const output = await raceWithRedis({ settings, files, flags }, 0, named);
     assert.match(output, /"warnings": \[\s+"Only --reset.*"text": ".*Only --reset.*Warning: Only --reset/s);
-    await race({ settings, files, flags: [...flags, ...adviceIn(output)] }, 0, NO_WARNING);
+    await raceWithRedis({ settings, files, flags: [...flags, ...adviceIn(output)] }, 0, NO_WARNING);
     mail.close();
   });
   redis.disconnect();
