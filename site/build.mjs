@@ -8,6 +8,7 @@ import { join } from 'node:path';
 import { fetchPackages, NPM_CALL } from '../scripts/fetch-packages.mjs';
 import { deadLinks } from './dead-links.mjs';
 import { copyPages } from './pages.mjs';
+import { writeRedirects } from './redirects.mjs';
 import { relocate } from './relocate.mjs';
 
 const SITE = import.meta.dirname;
@@ -29,6 +30,7 @@ const vitepress = join(TOOLS, 'node_modules', 'vitepress', 'bin', 'vitepress.js'
 execFileSync(process.execPath, [vitepress, 'build', SOURCE, '--outDir', OUT], { cwd: TOOLS, stdio: 'inherit' });
 rmSync(join(OUT, '404.html')); // a host would serve it at any depth, where it cannot find its scripts
 relocate(OUT);
+writeRedirects(OUT);
 cpSync(join(ROOT, 'dist', 'lab'), join(OUT, 'lab'), { recursive: true });
 // The lab links back only here, because `sextet lab` serves it without the manual.
 const labPage = join(OUT, 'lab', 'index.html');

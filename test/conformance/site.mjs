@@ -12,6 +12,7 @@ import { parseArgs } from 'node:util';
 import { chromium } from 'playwright-core';
 import { needPrograms, pathOf } from '../../scripts/apt.mjs';
 import { readManual } from '../../scripts/manual.mjs';
+import { REDIRECTS } from '../../site/redirects.mjs';
 import { Checks } from '../support/checks.mjs';
 import { PROJECT } from '../support/programs.mjs';
 
@@ -85,6 +86,19 @@ await checks.check('search finds names and error codes, and nothing that only re
     await search(message);
     const link = await page.locator('.result').first().getAttribute('href');
     assert.equal(link.split('/').at(-1), `errors.html#${section}`);
+  }
+});
+
+await checks.check('the address of a merged page leads to its text', async () => {
+  const cases = [
+    ...Object.entries(REDIRECTS).map(([name, target]) => [`${name}.html`, target]),
+    ['race-setup.html#spring-boot', 'http-races.html#spring-boot'],
+    ['arrays.html#memory', 'modules.html#arrays'],
+  ];
+  for (const [from, to] of cases) {
+    await page.goto(BASE + from, { waitUntil: 'commit' });
+    await page.waitForURL(BASE + to);
+    await page.locator(`#${to.split('#')[1]}`).waitFor();
   }
 });
 

@@ -74,7 +74,7 @@ export async function runStages(
   if (options.json) terminal.print(JSON.stringify({ outcome: isPassed ? 'passed' : 'failed', stages }, null, 2));
   else if (isPassed && options.stage === null)
     terminal.print(
-      '\nAll stages passed. PROJECT-LIVE.md shows how to join a real cluster.\n' +
+      '\nAll stages passed. The end of PROJECT.md shows how to join a real cluster.\n' +
         'The optional stage 10 forms a whole cluster of your own nodes, and stage 11 partitions it. To run the first:\n' +
         `  ${terminal.program} project test --stage 10 -- ${command.map(shellQuote).join(' ')}`,
     );

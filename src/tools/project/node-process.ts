@@ -133,7 +133,7 @@ export class NodeProcess extends Member {
     return holds(line) || `CLUSTER NODES says "${this.session.trace.describeMember(line)}".`;
   }
 
-  /** Real servers differ from a few rules of the course, which the Limits of docs/learn/PROJECT.md list. */
+  /** Real servers differ from a few rules of the course, as docs/learn/ANSWERS.md says. */
   async isRealServer(): Promise<boolean> {
     return Number(await this.ask('COMMAND COUNT')) > 100;
   }

@@ -17,13 +17,15 @@ const read = (...path) => readFileSync(join(PROJECT, ...path), 'utf8');
 const oneLine = (text) => text.replace(/\s+/g, ' ');
 
 export async function checkRules(checks) {
-  const [course, limits] = read('docs/learn/PROJECT.md').split('## Limits');
+  const project = read('docs/learn/PROJECT.md');
+  const [course] = project.split('## Limits');
+  const [, limits] = read('docs/learn/ANSWERS.md').split("## What the project's grader does not check");
   const formats = read('docs/learn/PROJECT-FORMATS.md');
   const quotes = RULES.map(([quote]) => quote);
   const entries = RULES.flatMap(([, ...rest]) => rest);
 
   await checks.check('each rule and each limit is a quotation from the manual', () => {
-    const pages = oneLine(course + formats + read('docs/learn/PROJECT-LIVE.md'));
+    const pages = oneLine(project + formats);
     const unknown = quotes.filter((quote) => !pages.includes(quote));
     const unnamed = entries.filter(({ limit }) => limit && !oneLine(limits).includes(limit));
     expectSame([...unknown, ...unnamed], [], 'not in the manual');

@@ -1,6 +1,6 @@
 /**
  * The rules of the course, in the order of the manual. A row quotes a rule, and names the seeded mistakes that break
- * it. Each mistake has the stage that must fail it. `limit` quotes the Limits for a part that cannot be graded.
+ * it. Each mistake has the stage that must fail it. `limit` quotes ANSWERS.md for a part that cannot be graded.
  */
 const limit = (text) => ({ limit: text });
 const LATE = limit('it accepts a late action');
@@ -32,7 +32,7 @@ export const RULES = [
     'the epoch of an election not saved',
     'SETSLOT not saved',
   ],
-  ['before you send anything', limit('not state that you save just after you send')],
+  ['before you send anything', limit('not state that is saved just after a send')],
   [
     'a primary with at least one slot, even if it has failed',
     'a report without slots counted',
@@ -293,7 +293,7 @@ export const RULES = [
   ['keep your files in DIR', 'nodes.conf ignored', limit('files outside DIR')],
   ['Stay in the foreground', 'a node that leaves the foreground'],
   ['serve several connections at once', 'one client at a time'],
-  ['flush your output and set SO_REUSEADDR', limit('flush your output or set SO_REUSEADDR')],
+  ['flush your output and set SO_REUSEADDR', limit('flush their output or set SO_REUSEADDR')],
   ['Answer `PING` with the status PONG', 'no PONG for a client', limit('tell a status from a string')],
   ['need not be valid UTF-8', 'a value decoded as UTF-8', 'writes sent as UTF-8'],
   ['Spaces separate the slots', 'a single slot not read'],
@@ -344,7 +344,7 @@ export const RULES = [
   ],
   ['empties the file when you drop your keys', 'dropped keys left in the file'],
 
-  // PROJECT-LIVE.md
+  // PROJECT.md: your node in a real cluster
   ['`# Keyspace` and', limit('the line `# Keyspace`')],
   ['a new or restarted replica cannot win until all keys have arrived', 'synchronized by its own file'],
 ];

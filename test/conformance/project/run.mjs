@@ -129,7 +129,7 @@ async function broken(checks) {
   });
 }
 
-/** The steps of docs/learn/PROJECT-LIVE.md, and then a failover that needs the vote of the reference solution. */
+/** The steps of PROJECT.md in a real cluster, and then a failover that needs the vote of the reference solution. */
 function among(checks, kind) {
   return checkInDir(checks, `the reference solution wins and decides an election among ${kind} nodes`, async (dir) => {
     const { shards } = await startCluster({ layout: [[{}], [{}], [{}, {}]], kind, nodeTimeoutMs: 2000 });
