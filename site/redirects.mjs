@@ -4,13 +4,13 @@ import { join } from 'node:path';
 
 /** The name of a former page, and the section that has its text. */
 export const REDIRECTS = {
-  'arrays': 'modules.html#arrays',
-  'debugging': 'development.html#debugging-lua-scripts',
+  arrays: 'modules.html#arrays',
+  debugging: 'development.html#debugging-lua-scripts',
   'project-live': 'project.html#your-node-in-a-real-cluster',
   'race-setup': 'http-races.html#the-file',
   'search-hybrid': 'vectors.html#hybrid-search',
   'search-storage': 'search.html#files-and-copies',
-  'suggestions': 'search-queries.html#suggestions-and-spell-checking',
+  suggestions: 'search-queries.html#suggestions-and-spell-checking',
   'vector-sets': 'modules.html#vector-sets',
 };
 

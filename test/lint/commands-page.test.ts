@@ -18,7 +18,7 @@ const DIRECTIVES = [
   ...BUILTIN_MODULES.flatMap((module) => (module.settings ?? []).map((each) => directiveRowOf(each, module))),
 ];
 const NO_EFFECT = 'No effect: ';
-const EXTENSION = '[extension](DIFFERENCES.md#extensions)';
+const EXTENSION = '[extension](SERVER-DIFFERENCES.md#extensions)';
 
 const hasFlag = (flags: string, flag: string): boolean => flags.split(' ').includes(flag);
 const isSubcommand = ([name]: Row): boolean => name.includes('|');

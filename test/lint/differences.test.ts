@@ -1,4 +1,4 @@
-/** Checks that each entry of docs/reference/DIFFERENCES.md has a test, and tests those that no other file covers. */
+/** Checks that each entry of the two pages of differences has a test, and tests those that no other file covers. */
 import { existsSync, readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import { Cluster } from '../../src/gossip/cluster.js';
@@ -11,14 +11,15 @@ import { TestNode } from '../support/test-node.js';
 
 describe('difference-tests.txt', () => {
   const fromRoot = (path: string) => new URL(`../../${path}`, import.meta.url);
-  const page = readFileSync(fromRoot('docs/reference/DIFFERENCES.md'), 'utf8');
-  // An entry is a list item or a table row other than the header. The introduction only repeats some of them.
-  const sections = page.slice(page.indexOf('\n## ')).replaceAll('\n  ', ' ');
-  const entries = sections.match(/(?<=^[|-] ).*$(?!\n\|--)/gm) ?? [];
+  const pages = ['DIFFERENCES', 'SERVER-DIFFERENCES']
+    .map((name) => readFileSync(fromRoot(`docs/reference/${name}.md`), 'utf8'))
+    .join('\n');
+  // An entry is a list item or a table row other than the header.
+  const entries = pages.replaceAll('\n  ', ' ').match(/(?<=^[|-] ).*$(?!\n\|--)/gm) ?? [];
   const index = readFileSync(fromRoot('test/lint/difference-tests.txt'), 'utf8');
   const lines = [...index.matchAll(/^(test\/\S+\.(?:ts|mjs)) +(.+)$/gm)].map(([, path, start]) => ({ path, start }));
 
-  test('names a test for every entry of DIFFERENCES.md', () => {
+  test('names a test for every entry of both pages', () => {
     expect(entries.length).toBeGreaterThan(30);
     expect(entries.filter((entry) => !lines.some(({ start }) => entry.startsWith(start)))).toEqual([]);
   });

@@ -111,8 +111,8 @@ test('the layer table in ARCHITECTURE.md matches the import rules', () => {
   expect(documented).toEqual(enforced);
 });
 
-describe('DIFFERENCES.md', () => {
-  const text = read('docs/reference/DIFFERENCES.md');
+describe('SERVER-DIFFERENCES.md', () => {
+  const text = read('docs/reference/SERVER-DIFFERENCES.md');
 
   test('lists every command and directive that is flagged as an extension', () => {
     const [, extensions = ''] = text.split('\n## Extensions\n');

@@ -27,7 +27,7 @@ describe('CONFIG GET', () => {
     const actual = new Map(newConfig().show(['*']));
     const real = recordedDefaults();
     real.set('dir', '/').set('port', '6379');
-    real.set('activedefrag', 'yes').set('active-defrag-ignore-bytes', '33554432'); // see docs/reference/DIFFERENCES.md
+    real.set('activedefrag', 'yes').set('active-defrag-ignore-bytes', '33554432'); // see SERVER-DIFFERENCES.md
     expect(Object.fromEntries(actual)).toEqual(Object.fromEntries(real));
   });
 });

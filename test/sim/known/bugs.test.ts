@@ -13,7 +13,7 @@ test.each(some(KNOWN_BUGS).map((bug) => [bug.name, bug.title, bug] as const))('%
   );
 });
 
-/** These scenarios demonstrate deliberate differences from Redis (see docs/reference/DIFFERENCES.md). */
+/** These scenarios demonstrate deliberate differences from Redis (see docs/reference/*DIFFERENCES.md). */
 test.each(['older-file', 'clock-and-log', 'rightly-empty'])(
   'the list of known bugs includes the scenario %s',
   (name) => {

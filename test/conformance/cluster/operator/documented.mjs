@@ -11,7 +11,7 @@ const withoutPrimaries = (view) => withoutKeys(view).replaceAll(/replica of [^;]
 const onlyMembers = (view) => withoutKeys(view).replaceAll(/ (primary|replica)[^;]*/g, '');
 
 /**
- * The start of a row in docs/reference/DIFFERENCES.md, sextet's log line, and the part of a view that must still be
+ * The start of a row in docs/reference/*DIFFERENCES.md, sextet's log line, and the part of a view that must still be
  * equal.
  */
 // biome-ignore format: a table
