@@ -18,7 +18,7 @@ import type { Settings } from '../embed/dev/settings.js';
 import { SextetError } from '../embed/error.js';
 import { describeSplit } from '../tools/admin/replication-topology.js';
 import { type LocalTarget, openServer, type ReachableNode, withSurvey } from '../tools/admin/survey.js';
-import { ClusterDirectory, DEFAULT_DEV_DIR, isCode } from '../tools/up/cluster-directory.js';
+import { ClusterDirectory, DEFAULT_DEV_DIR } from '../tools/up/cluster-directory.js';
 import type { Endpoint } from '../tools/net/access.js';
 import { entryOf } from '../tools/net/entry.js';
 import { LOCALHOST } from '../deploy/ports.js';
@@ -29,7 +29,7 @@ import { presentPrimariesOf, sentinelsByEpoch } from '../tools/running/present-p
 import { orphansOf } from '../tools/running/orphans.js';
 import { PRIMARY_NAME, serversOf } from '../tools/sentinel/local.js';
 import { addressOfMember } from '../tools/up/moved-nodes.js';
-import { counted, UserError } from '../tools/user-error.js';
+import { counted, isCode, UserError } from '../tools/user-error.js';
 import { currentShell, formatCommand, program } from './cluster/shell-command.js';
 import { DEFAULT_DIR } from './common-options.js';
 import {

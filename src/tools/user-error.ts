@@ -6,6 +6,10 @@ import { counted, UserError } from '../base/user-error.js';
 
 export { counted, UserError };
 
+export function isCode(error: unknown, code: string): boolean {
+  return error instanceof Error && 'code' in error && error.code === code;
+}
+
 /** Runs a file operation and converts a failure to a `UserError`, worded as in redis-check-aof. */
 export function withFile<T>(path: string, action: () => T): T {
   try {

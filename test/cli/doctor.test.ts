@@ -68,9 +68,9 @@ test('doctor escapes terminal control sequences from a server, and preserves the
 
 test('the remedies name valid sextet commands, and never redis-cli', () => {
   const dir = join(import.meta.dirname, '../../src/tools/doctor');
-  const source = readdirSync(dir)
-    .map((name) => readFileSync(join(dir, name), 'utf8'))
-    .join('');
+  const paths = readdirSync(dir, { recursive: true, encoding: 'utf8' }).filter((name) => name.endsWith('.ts'));
+  const advice = join(import.meta.dirname, '../../src/tools/net/access-advice.ts');
+  const source = [advice, ...paths.map((path) => join(dir, path))].map((path) => readFileSync(path, 'utf8')).join('');
   expect(source).not.toContain('redis-cli');
   const lines = [...source.matchAll(/"sextet ([a-z][^"]*)"/g)].map(([, line]) => line.replace(/<.*?>/g, '7000'));
   expect(lines.length).toBeGreaterThan(9);

@@ -47,7 +47,7 @@ export const LAYERS: ReadonlyMap<string, Layer> = new Map([
   ['deploy',      layer(false, false, 'base slots client node server')],
   ['tools',       layer(false, false, `${ALL_BELOW_NODE} copy node faults sim server deploy`)],
   ['embed',       layer(false, false, `${ALL_BELOW_NODE} node faults proxy server deploy tools`)],
-  ['cli',         layer(false, false, 'base client copy faults proxy deploy tools sim server embed')],
+  ['cli',         layer(false, false, 'base client copy node faults proxy deploy tools sim server embed')],
 ]);
 
 /** Directories that may import only part of what their layer allows. */

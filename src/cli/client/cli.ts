@@ -3,7 +3,7 @@ import { formatAddress, parseServerAddress } from '../../client/address.js';
 import { DEFAULT_PORTS } from '../../deploy/defaults.js';
 import { SEXTET_VERSION } from '../../base/version.js';
 import { ConnectError, ConnectionLostError } from '../../tools/client/reply-stream.js';
-import { describeAccess } from '../../tools/doctor/access.js';
+import { describeAccess } from '../../tools/net/access-advice.js';
 import { classifyError, whyNotConnected } from '../../tools/net/access.js';
 import type { Tls } from '../../tools/tls/secure.js';
 import { LOCALHOST } from '../../deploy/ports.js';

@@ -1,5 +1,5 @@
 /** The option `--like` of `up` and `exec`. */
-import { expectedLike, findLike, type Like } from '../../embed/like.js';
+import { expectedLike, findLike, type Like } from '../../node/config/like.js';
 import type { Service } from '../../base/services/rule.js';
 import type { ClusterDirectory } from '../../tools/up/cluster-directory.js';
 import { valueIn } from '../../deploy/redis-conf.js';

@@ -2,7 +2,7 @@
 import { once } from 'node:events';
 import { constants } from 'node:os';
 import spawn from 'cross-spawn';
-import { isCode } from '../../tools/up/cluster-directory.js';
+import { isCode } from '../../tools/user-error.js';
 import type { Terminal } from '../terminal.js';
 
 /** The exit codes of a POSIX shell. */

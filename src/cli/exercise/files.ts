@@ -5,8 +5,7 @@ import { syncPath } from '../../tools/durable-files.js';
 import { asFileError } from '../../server/file-error.js';
 import { GROUND_RULES } from '../../sim/exercises/catalogue.js';
 import type { Exercise } from '../../sim/exercises/types.js';
-import { isCode } from '../../tools/up/cluster-directory.js';
-import { readTextFile, UserError, withFile } from '../../tools/user-error.js';
+import { isCode, readTextFile, UserError, withFile } from '../../tools/user-error.js';
 
 const MAX_ANSWER_BYTES = 100_000;
 

@@ -10,14 +10,22 @@ import { ProgramRun } from '../exec/explore-process.js';
 import { UsageError } from '../subcommand.js';
 import type { ProgressIndicator } from '../terminal.js';
 import { parseAllowed } from './allowed.js';
-import type { RaceOptions } from './options.js';
 import { PostgresCopy } from './postgres-copy.js';
 import type { PostgresReset } from './postgres-reset.js';
 import { RedisSettings } from './redis-settings.js';
 import type { Scope } from './scope.js';
 import { applicationSettings, checkHasNoDatabase, POSTGRES_URL, postgresPortsIn } from './settings.js';
 import { springVariables } from './spring.js';
-import { StoreGuard, StoreStop } from './store-guard.js';
+import { StoreGuard, type StoreOptions, StoreStop } from './store-guard.js';
+
+interface ApplicationOptions extends StoreOptions {
+  /** The command that starts the application. */
+  readonly args: readonly string[];
+  /** In seconds. */
+  readonly timeout: number;
+  /** The one case to replay. */
+  readonly only: string | null;
+}
 
 const SHOWN_LINES = 20;
 const EXPLAIN_MS = 2000;
@@ -37,7 +45,7 @@ export class Application {
   constructor(
     readonly origin: URL,
     private readonly env: NodeJS.ProcessEnv,
-    private readonly options: RaceOptions,
+    private readonly options: ApplicationOptions,
     private readonly scope: Scope,
     earlier: Application | null,
   ) {

@@ -7,12 +7,18 @@ import { shellQuote } from '../../tools/shell-quote.js';
 import { UserError } from '../../tools/user-error.js';
 import { type Allowed, isAllowed } from './allowed.js';
 import { Observer } from './observer.js';
-import type { RaceOptions } from './options.js';
 import { addressOf, isLocal, programAt, type Store, storeAt } from './peers.js';
 import type { PostgresCopy } from './postgres-copy.js';
 import type { Scope } from './scope.js';
 import { ShortConnections } from './short-connections.js';
 import { type Peer, recordConnections } from './sockets.js';
+
+/** The values of `--database`, `--reset` and `--allow`. */
+export interface StoreOptions {
+  readonly database: string | null;
+  readonly reset: string | null;
+  readonly allow: readonly string[] | null;
+}
 
 /** Frameworks log in to these to see whether their own database exists, which the copy answers as well. */
 const MAINTENANCE_DATABASES = ['postgres', 'template1'];
@@ -54,7 +60,7 @@ export class StoreGuard {
 
   /** Close looks delay a request while keys expire, so those of the guard of an `earlier` start are not repeated. */
   constructor(
-    private readonly options: RaceOptions,
+    private readonly options: StoreOptions,
     private readonly scope: Scope,
     earlier?: StoreGuard,
   ) {

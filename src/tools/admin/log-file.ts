@@ -1,7 +1,6 @@
 /** Reads the end of a server's log file and follows it, like `tail -F`. */
 import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
-import { isCode } from '../up/cluster-directory.js';
-import { withFile } from '../user-error.js';
+import { isCode, withFile } from '../user-error.js';
 
 export interface LogLine {
   readonly text: string;

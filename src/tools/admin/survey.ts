@@ -8,7 +8,7 @@ import { fieldOf, hasKeyspaceSection, keyCountsOf, parseInfo, replicasOf } from 
 import { type Reply, ReplyError } from '../../resp/reply-reader.js';
 import type { ClusterDescription, ClusterDirectory, Member } from '../up/cluster-directory.js';
 import { Connection, type Credentials, needsMark } from '../net/connection.js';
-import { describeAccess } from '../doctor/access.js';
+import { describeAccess } from '../net/access-advice.js';
 import { type AccessFailure, connect, type Endpoint, REPLY_TIMEOUT_MS, SILENT } from '../net/access.js';
 import { discover, replicationPeersOf } from '../net/discovery.js';
 import { type Verdict, verdictOf } from '../up/manager.js';

@@ -14,7 +14,7 @@ import { createHash } from 'node:crypto';
 import { closeSync, constants, existsSync, openSync, rmSync } from 'node:fs';
 import { connect, createServer, type Server, type Socket } from 'node:net';
 import { unintercepted } from '../../server/net/unintercepted.js';
-import { isCode } from '../up/cluster-directory.js';
+import { isCode } from '../user-error.js';
 
 export interface NamedLock {
   drop(): void;

@@ -3,7 +3,7 @@ import { type Address, resolveLoopback } from '../../client/address.js';
 import { count, field, type Fields, parseInfo } from '../../client/info.js';
 import { type Reply, ReplyError } from '../../resp/reply-reader.js';
 import { Connection } from '../net/connection.js';
-import { describeAccess } from '../doctor/access.js';
+import { describeAccess } from '../net/access-advice.js';
 import { connect, type Endpoint, REPLY_TIMEOUT_MS, SILENT } from '../net/access.js';
 import { discover } from '../net/discovery.js';
 import { within } from '../wait.js';

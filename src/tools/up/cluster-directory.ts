@@ -56,7 +56,7 @@ import {
 } from '../tls/local.js';
 import { type TlsClientOptions, tlsOf } from '../tls/secure.js';
 import { LOCALHOST } from '../../deploy/ports.js';
-import { orNull, UserError, withFile } from '../user-error.js';
+import { isCode, orNull, UserError, withFile } from '../user-error.js';
 import { type ConfRecord, userLinesOf } from './user-settings.js';
 import type { Shape } from '../../deploy/spec.js';
 import { hostSettings } from './moved-nodes.js';
@@ -623,10 +623,6 @@ function isMember(value: unknown): value is Member {
 function isRunning(value: unknown): value is RunningState {
   if (typeof value !== 'object' || value === null) return false;
   return 'launcher' in value && typeof value.launcher === 'number' && 'pids' in value && typeof value.pids === 'object';
-}
-
-export function isCode(error: unknown, code: string): boolean {
-  return error instanceof Error && 'code' in error && error.code === code;
 }
 
 /** Replaces a file's content and returns an undo function. */

@@ -4,12 +4,12 @@ import { dirname } from 'node:path';
 import { fieldOf } from '../../client/info.js';
 import { NODE_VARIABLE } from '../../server/start/launcher-protocol.js';
 import { Connection, type Login } from '../net/connection.js';
-import { type ClusterDirectory, isCode, type Member } from './cluster-directory.js';
+import type { ClusterDirectory, Member } from './cluster-directory.js';
 import { NoReply, socketErrorOf } from '../net/errors.js';
 import { busPortOf } from '../../deploy/ports.js';
 import { processInfo } from '../running/processes.js';
 import { type Reply, ReplyError } from '../../resp/reply-parser.js';
-import { UserError } from '../user-error.js';
+import { isCode, UserError } from '../user-error.js';
 import { pause, until, within } from '../wait.js';
 import {
   type ExitStatus,

@@ -8,7 +8,7 @@ import { parseRedirect } from '../../client/redirect.js';
 import { ReplyError } from '../../resp/reply-reader.js';
 import { CliParser, type CliReply, formatReply, isPrintedRaw } from '../../sim/playback/actions/cli-reader.js';
 import { Connection } from '../net/connection.js';
-import { describeAccess } from '../doctor/access.js';
+import { describeAccess } from '../net/access-advice.js';
 import { connect, type Endpoint, REPLY_TIMEOUT_MS } from '../net/access.js';
 import { UserError } from '../user-error.js';
 import { within } from '../wait.js';

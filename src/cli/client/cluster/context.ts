@@ -5,7 +5,7 @@ import { fieldOf } from '../../../client/info.js';
 import { requireLease } from '../../../tools/admin/lease.js';
 import { viewOf } from '../../../tools/admin/operations.js';
 import { isReachable, type ReachableNode, reachServer, type Survey, withSurvey } from '../../../tools/admin/survey.js';
-import { describeAccess } from '../../../tools/doctor/access.js';
+import { describeAccess } from '../../../tools/net/access-advice.js';
 import { Connection, type Credentials } from '../../../tools/net/connection.js';
 import { UserError } from '../../../tools/user-error.js';
 import { until } from '../../../tools/wait.js';
