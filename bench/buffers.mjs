@@ -6,7 +6,7 @@
  * It writes a 512 MiB value, reads it, and reads it nine times in one reply. Then 100 clients request 10 MB each
  * without reading. Memory should track the data that is held and be released afterwards; the `after` rows are measured
  * a few seconds later. First-round times mean little, because the first access to new memory is slow on virtual
- * machines. sextet runs with the glibc settings of `npm start` (src/tools/up/launch.ts).
+ * machines. sextet runs with the glibc settings of `npm start` (src/deploy/up/launch.ts).
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Client } from '../test/support/client.mjs';
@@ -33,7 +33,7 @@ function row(what, ms, pid) {
   );
 }
 
-/** The environment that src/tools/up/launch.ts gives its nodes. */
+/** The environment that src/deploy/up/launch.ts gives its nodes. */
 process.env.MALLOC_ARENA_MAX = '1';
 process.env.MALLOC_MMAP_THRESHOLD_ = '131072';
 

@@ -15,9 +15,9 @@ const costOf = (test) => (/^test\/(e2e|sim)\//.test(test) ? 4 : 1);
 const HIDDEN_DEPENDENCIES = [
   [
     /^test\/e2e\/.*\.test\.ts$/,
-    /^(src\/embed\/start\.ts|src\/cli\/main\.ts|bin\/|src\/embed\/(lib\/|public)|scripts\/build|package\.json)/,
+    /^(src\/package\/|src\/cli\/main\.ts|bin\/|src\/embed\/public|scripts\/build|package\.json)/,
   ],
-  [/^test\/e2e\/lab\/.*\.test\.ts$/, /^src\/lab\//],
+  [/^test\/e2e\/lab\/.*\.test\.ts$/, /^src\/learn\/lab\//],
   [/^test\/lint\/.*\.test\.ts$/, /^(src|test|bench|scripts)\//],
   [/^test\/lint\/.*\.test\.ts$|\/(readme|docs)\.test\.ts$/, /\.md$/],
   [/^test\/embed\/docs\.test\.ts$/, /^src\/embed\/public/],

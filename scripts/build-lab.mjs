@@ -32,7 +32,7 @@ const BROWSER_ALIASES = {
 
 const BROWSER_GLOBALS = { inject: { Buffer: ['buffer', 'Buffer'] } };
 
-/** A scenario cannot set `managed-service` (sim/playback/bounds.ts), so the lab never calls these two files. */
+/** A scenario cannot set `managed-service` (learn/playback/bounds.ts), so the lab never calls these two files. */
 const WITHOUT_SERVICES = {
   'src/base/services/table.ts': 'export const findService = null, settingsOf = null;',
   'src/node/service/service-rules.ts': 'export const ServiceRules = null;',
@@ -55,7 +55,7 @@ async function extractCommandDocs() {
   const modules = await import(`data:text/javascript,${encodeURIComponent(bundle.outputFiles[0].text)}`);
   const [docs, sources] = [{}, {}];
   for (const [path, exports] of Object.entries(modules)) {
-    const lines = ["import { downloadedDocs } from '../../lab/command-docs.js';"];
+    const lines = ["import { downloadedDocs } from '../../learn/lab/command-docs.js';"];
     for (const [name, value] of Object.entries(exports)) {
       if (typeof value === 'function') docs[name] = value();
       lines.push(`export const ${name} = ${name in docs ? `() => downloadedDocs('${name}')` : JSON.stringify(value)};`);
@@ -81,7 +81,7 @@ async function bundleGrader(plugins) {
       target: 'es2022',
       modulePreload: false,
       rolldownOptions: {
-        input: join(ROOT, 'src', 'lab', 'grader-worker.ts'),
+        input: join(ROOT, 'src', 'learn', 'lab', 'grader-worker.ts'),
         transform: BROWSER_GLOBALS,
         output: { codeSplitting: false, entryFileNames: 'grader-[hash].js' },
       },
@@ -106,7 +106,7 @@ async function buildLab() {
   const grader = await bundleGrader(workerPlugins);
   await build({
     configFile: false,
-    root: join(ROOT, 'src', 'lab', 'page'),
+    root: join(ROOT, 'src', 'learn', 'lab', 'page'),
     base: './',
     logLevel: 'error',
     plugins: [replacing(WITHOUT_SERVICES), withoutJudgments, recordInputs],

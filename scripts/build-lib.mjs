@@ -1,5 +1,5 @@
 /**
- * Compiles the package's entry points from `src/embed/lib/` to the files of `lib/`.
+ * Compiles the package's entry points from `src/package/lib/` to the files of `lib/`.
  *
  * The files are not bundled. Jest loads them in the realm of each test file, and users may import any of them by path.
  * The `.cts` sources use `export =`, which compiles to a plain `module.exports` object that tests can mock.
@@ -7,7 +7,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 
-const SOURCES = 'src/embed/lib';
+const SOURCES = 'src/package/lib';
 
 const HOOKS = "export { useServer, useCluster, useClient } from './jest.cjs';\n";
 const IOREDIS_VALUES =

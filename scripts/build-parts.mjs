@@ -22,9 +22,9 @@ const PARTS = {
   embedded:           ['embed/in-process/', 'embed/server.ts', 'embed/options.ts', 'embed/in-memory.ts'],
   'embedded-cluster': ['embed/in-process/cluster.ts', 'embed/cluster'],
   'cluster-changes':  ['embed/administration.ts'],
-  comparison:         ['tools/admin/conflicts.ts#haveSameContent'],
+  comparison:         ['admin/conflicts.ts#haveSameContent'],
   control:            ['embed/control/'],
-  explore:            ['embed/explore/'],
+  explore:            ['explore/'],
   cluster:            ['node/cluster/', 'node/durable/', 'commands/cluster/'],
   sentinel:           ['server/sentinel/main.ts#startSentinel', 'embed/sentinel/', 'faults/disturbed-sentinel.ts'],
   proxy:              ['embed/proxy.ts'],
@@ -47,20 +47,21 @@ const PARTS = {
 /** `engine` has the subcommands that contain a node or its data structures, because they share most of their code. */
 // biome-ignore format: a table
 export const CLI_PARTS = {
-  engine: ['cli/sim.ts#runSim', 'cli/seeds/worker.ts#serveSeeds', 'cli/lab/lab.ts#runLab',
-           'cli/exercise/exercise.ts#runExercise', 'cli/exercise/worker.ts#serveGrading',
-           'cli/rdb/rdb.ts#runRdb', 'cli/rdb/check-rdb.ts#runCheckRdb', 'cli/aof/check-aof.ts#AofChecker',
-           'cli/copy/copy.ts#runCopy', 'cli/copy/compare.ts#runCompare', 'tools/copy/backup.ts#backUp',
-           'tools/copy/copy.ts#restore', 'server/proxy/main.ts#runProxy', 'embed/dev/server.ts#serveDirectory',
+  engine: ['cli/sim/sim.ts#runSim', 'cli/sim/worker.ts#serveSeeds', 'cli/learn/lab.ts#runLab',
+           'cli/learn/exercise.ts#runExercise', 'learn/homework/worker.ts#serveGrading',
+           'cli/datafiles/rdb.ts#runRdb', 'cli/datafiles/check-rdb.ts#runCheckRdb',
+           'cli/datafiles/check-aof.ts#AofChecker',
+           'cli/copy/copy.ts#runCopy', 'cli/copy/compare.ts#runCompare', 'copy/backup.ts#backUp',
+           'copy/copy.ts#restore', 'server/proxy/main.ts#runProxy', 'embed/dev/server.ts#serveDirectory',
            'embed/subprocess/start.ts#subprocessStarters', 'embed/check/accept-rule.ts#checkCommand',
-           'tools/rdb/rdb-file.ts#RdbFile', 'cli/project/run-stages.ts#runStages',
-           'cli/client/cluster/import.ts#runImport', 'cli/client/cluster/backup.ts#backup',
-           'tools/admin/conflicts.ts#haveSameContent', 'node/config/command-names.ts#isCommandName',
+           'datafiles/rdb-file.ts#RdbFile', 'cli/learn/run-stages.ts#runStages',
+           'redis-cli/cluster/import.ts#runImport', 'redis-cli/cluster/backup.ts#backup',
+           'admin/conflicts.ts#haveSameContent', 'node/config/command-names.ts#isCommandName',
            'embed/directive-check.ts#refusedDirective', 'cli/deployment/seed.ts#loadWithMeter',
-           'tools/admin/users.ts#comparisonFor', 'node/config/directive-names.ts#directiveNames'],
+           'admin/users.ts#comparisonFor', 'node/config/directive-names.ts#directiveNames'],
   race:   ['cli/race/race.ts#runRace'],
   services: ['base/services/table.ts'],
-  'whole-deployment': ['cli/client/whole/deployment-client.ts#openDeployment'],
+  'whole-deployment': ['redis-cli/whole/deployment-client.ts#openDeployment'],
 };
 
 /** Node's modules that are slow to load and that a plain start does not need. */

@@ -1,12 +1,12 @@
 /**
  * `npm run build` bundles each program into one file in `dist/`.
  *
- *   src/embed/start.ts    ─▶ dist/server.cjs                  ─▶ bin/sextet-server.js, lib/sextet.cjs
+ *   src/package/start.ts  ─▶ dist/server.cjs                  ─▶ bin/sextet-server.js, lib/sextet.cjs
  *   src/cli/main.ts       ─▶ dist/cli.cjs                     ─▶ bin/sextet.js
- *   src/cli/client/       ─▶ dist/client.cjs                  ─▶ bin/sextet.js, as the redis-cli shim
+ *   src/redis-cli/        ─▶ dist/client.cjs                  ─▶ bin/sextet.js, as the redis-cli shim
  *   src/server/bundle/    ─▶ dist/loader.cjs                  ─▶ loads these three, with V8's code cache
  *   src/embed/public.d.ts ─▶ dist/index.d.cts                 ─▶ the types of `import 'sextet'`
- *   src/embed/lib/        ─▶ lib/                             ─▶ the package's entry points (build-lib.mjs)
+ *   src/package/lib/      ─▶ lib/                             ─▶ the package's entry points (build-lib.mjs)
  *   src/modules/NAME/     ─▶ dist/modules/NAME.cjs            ─▶ loaded when the module is needed (build-modules.mjs)
  *   project/starter/      ─▶ dist/starters.json               ─▶ `sextet project start`
  *   wasmoon-lua5.1        ─▶ dist/lua51.wasm                  ─▶ loaded when the first script runs
@@ -41,7 +41,7 @@ const LIBRARIES = {
   'snowball.wasm': 'node_modules/multilingual-stemmer/dist/browser/index_bg.wasm',
 };
 
-const PROGRAMS = { server: 'src/embed/start.ts', cli: 'src/cli/main.ts', client: 'src/cli/client/main.ts' };
+const PROGRAMS = { server: 'src/package/start.ts', cli: 'src/cli/main.ts', client: 'src/redis-cli/main.ts' };
 
 /** Drops each file whose exports are unused, even if it builds a table when it loads. */
 const ONLY_USED_FILES = {

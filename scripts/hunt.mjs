@@ -14,9 +14,9 @@
 import { randomInt } from 'node:crypto';
 import { availableParallelism } from 'node:os';
 import { join } from 'node:path';
-import { SIMULATIONS } from '../src/cli/seeds/simulations.ts';
-import { Totals } from '../src/cli/seeds/totals.ts';
-import { SeedWorker } from '../src/cli/seeds/worker.ts';
+import { SIMULATIONS } from '../src/cli/sim/simulations.ts';
+import { Totals } from '../src/cli/sim/totals.ts';
+import { SeedWorker } from '../src/cli/sim/worker.ts';
 import { FUZZERS, SEEDS_PER_BATCH } from '../test/fuzzers.mjs';
 import { printSummary } from '../test/support/checks.mjs';
 import { exitWithUsageError, parseCommandLine } from './command-line.mjs';

@@ -1,5 +1,5 @@
 /**
- * A build plugin that moves Lua's libraries and its debugger into the chunk of sim/playback/lua.ts, which the lab's
+ * A build plugin that moves Lua's libraries and its debugger into the chunk of learn/playback/lua.ts, which the lab's
  * worker loads before a call that can run a script. The node imports variables instead, which that chunk assigns.
  */
 const PARTS = {
@@ -18,7 +18,7 @@ export const luaOnDemand = {
   },
   load: (id) => (id === VARIABLES ? `export let ${NAMES}; export const assign = (all) => ([${NAMES}] = all);` : null),
   transform(code, id) {
-    if (!id.endsWith('/src/sim/playback/lua.ts')) return null;
+    if (!id.endsWith('/src/learn/playback/lua.ts')) return null;
     const imports = Object.entries({ ...PARTS, assign: VARIABLES }).map(
       ([name, at]) => `import { ${name} } from '${at}';`,
     );

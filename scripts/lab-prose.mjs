@@ -1,7 +1,7 @@
 /** Build plugins that empty what the lab's worker or its page never reads, to keep their downloads small. */
 import { parseAst } from 'vite';
 
-const LESSON_FILE = /\/src\/sim\/lessons\/[\w-]+\.ts$/;
+const LESSON_FILE = /\/src\/learn\/lessons\/[\w-]+\.ts$/;
 /** Only the worker finds the outcome of a scene and judges an answer. */
 const JUDGMENTS = new Set(['check', 'goal', 'shows']);
 /** The page has its own copy of the lessons. The worker needs only their actions, conditions and verdicts. */

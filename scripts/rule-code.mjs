@@ -1,6 +1,6 @@
 /**
- * Extracts the source of the decision functions listed in `src/lab/rules/reasons.ts`. The lab embeds it, so it can show
- * the code next to each decision without a network.
+ * Extracts the source of the decision functions listed in `src/learn/lab/rules/reasons.ts`. The lab embeds it, so it
+ * can show the code next to each decision without a network.
  */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -10,7 +10,10 @@ const ROOT = join(import.meta.dirname, '..');
 
 /** Returns the file, first line and source text (with its doc comment) of each decision function, by name. */
 export async function readDeciders() {
-  const { module } = await runnerImport(join(ROOT, 'src/lab/rules/reasons.ts'), { configFile: false, root: ROOT });
+  const { module } = await runnerImport(join(ROOT, 'src/learn/lab/rules/reasons.ts'), {
+    configFile: false,
+    root: ROOT,
+  });
   return Object.fromEntries(Object.entries(module.DECIDERS).map(([name, file]) => [name, extractFunction(name, file)]));
 }
 

@@ -30,7 +30,7 @@ def main() -> NoReturn:
     except SextetError as error:
         sys.exit(str(error))
     join = subprocess.list2cmdline if sys.platform == "win32" else shlex.join
-    environment = {**os.environ, "SEXTET_INVOCATION": join(_invocation())}  # see src/cli/cluster/shell-command.ts
+    environment = {**os.environ, "SEXTET_INVOCATION": join(_invocation())}  # see src/cli/up/shell-command.ts
     if sys.platform != "win32":
         os.execve(command[0], command, environment)  # Node.js keeps the pid, so signals need no forwarding
     # Windows cannot replace a process. Its console sends Ctrl-C to both, and Node.js decides when to exit.

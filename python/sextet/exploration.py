@@ -1,4 +1,4 @@
-"""explore(). The search runs in Node.js (src/embed/explore), and asks this module for each run of the function."""
+"""explore(). The search runs in Node.js (src/explore), and asks this module for each run of the function."""
 
 from __future__ import annotations
 
@@ -131,7 +131,7 @@ async def explore_async(
 
 
 class _Search:
-    """A StepwiseSearch of src/embed/explore/stepwise.ts."""
+    """A StepwiseSearch of src/explore/stepwise.ts."""
 
     def __init__(
         self,

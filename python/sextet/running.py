@@ -54,7 +54,7 @@ class Attempt:
         allows: Callable[[Exception], object],
         errors: list[BaseException],
     ) -> None:
-        #: A RemoteError of src/embed/explore/stepwise.ts, or None if the call has passed.
+        #: A RemoteError of src/explore/stepwise.ts, or None if the call has passed.
         self.failure: dict[str, Any] | None = None
         self._function, self._allows, self._errors = function, allows, errors
         self._seconds, self._limit = seconds, seconds + fault_seconds

@@ -1,4 +1,4 @@
-"""together() and others(). The scheduler runs in Node.js, and src/embed/explore/schedule/remote.ts has the protocol."""
+"""together() and others(). The scheduler runs in Node.js, and src/explore/schedule/remote.ts has the protocol."""
 
 from __future__ import annotations
 

@@ -16,7 +16,7 @@ import {
   type ParsedOptions,
   type Subcommand,
   UsageError,
-} from './subcommand.js';
+} from '../terminal/subcommand.js';
 import { SUBCOMMAND_GROUPS, SUBCOMMANDS } from './subcommands.js';
 
 export type Invocation =

@@ -2,7 +2,7 @@
  * `sextet completion`: prints a completion script for a shell. The script lists the subcommands and their options, so
  * pressing Tab starts no process. Other arguments complete as file names.
  */
-import { type Subcommand, UsageError } from './subcommand.js';
+import { type Subcommand, UsageError } from '../terminal/subcommand.js';
 
 type Generator = (commands: readonly Subcommand[]) => string;
 

@@ -5,20 +5,20 @@
 import { lstatSync, readdirSync, realpathSync, rmdirSync } from 'node:fs';
 import { basename } from 'node:path';
 import { stopIfIdle } from '../embed/dev/join.js';
-import { ClusterDirectory } from '../tools/up/cluster-directory.js';
-import { hasDeployment } from '../tools/running/deployments.js';
-import { deleteDeployment, stopDeployment } from '../tools/running/down.js';
-import { describeKilled } from '../tools/running/stop.js';
-import { counted, UserError } from '../tools/user-error.js';
-import { currentShell, formatCommand } from './cluster/shell-command.js';
-import { DEFAULT_DIR, DIR_OPTION, NO_COLOR_OPTION } from './common-options.js';
+import { ClusterDirectory } from '../deploy/directory/cluster-directory.js';
+import { hasDeployment } from '../deploy/running/deployments.js';
+import { deleteDeployment, stopDeployment } from '../deploy/running/down.js';
+import { describeKilled } from '../deploy/running/stop.js';
+import { counted, UserError } from '../system/user-error.js';
+import { currentShell, formatCommand } from './up/shell-command.js';
+import { DEFAULT_DIR, DIR_OPTION, NO_COLOR_OPTION } from '../terminal/common-options.js';
 import { FILE_NAME } from './deployment/file.js';
 import { noDeploymentArgs, selectionOf } from './deployment/selection.js';
 import { straysOf } from './deployment/strays.js';
 import { stopLocalProxy } from './proxy/local.js';
 import { mentionDevelopment, mentionStrays, plainDirectoryOf } from './servers.js';
-import { flagOption, GIVEN, type ParsedOptions, type Subcommand } from './subcommand.js';
-import type { Terminal } from './terminal.js';
+import { flagOption, GIVEN, type ParsedOptions, type Subcommand } from '../terminal/subcommand.js';
+import type { Terminal } from '../terminal/terminal.js';
 
 const OPTIONS = {
   deletes: flagOption('--delete', 'also delete the data, the logs and the settings'),

@@ -1,15 +1,15 @@
 /** `sextet ls`: lists this user's running deployments on the machine. It connects to none of them. */
 import type { Kind } from '../deploy/defaults.js';
-import { type RunningDeployment, runningDeployments } from '../tools/running/deployments.js';
-import { listeningPortsOf, withoutBusPorts } from '../tools/running/listeners.js';
-import { isPaused } from '../tools/running/processes.js';
-import { orNull, UserError } from '../tools/user-error.js';
-import { currentShell, displayPath, formatCommand } from './cluster/shell-command.js';
-import { NO_COLOR_OPTION } from './common-options.js';
+import { type RunningDeployment, runningDeployments } from '../deploy/running/deployments.js';
+import { listeningPortsOf, withoutBusPorts } from '../deploy/running/listeners.js';
+import { isPaused } from '../system/processes.js';
+import { orNull, UserError } from '../system/user-error.js';
+import { currentShell, displayPath, formatCommand } from './up/shell-command.js';
+import { NO_COLOR_OPTION } from '../terminal/common-options.js';
 import { kindIn } from './deployment/layout.js';
 import { localProxyOf } from './proxy/local.js';
-import { flagOption, type ParsedOptions, type Subcommand } from './subcommand.js';
-import type { Cell, Terminal } from './terminal.js';
+import { flagOption, type ParsedOptions, type Subcommand } from '../terminal/subcommand.js';
+import type { Cell, Terminal } from '../terminal/terminal.js';
 
 const OPTIONS = {
   json: flagOption('--json', 'print a JSON array', { env: 'SEXTET_JSON' }),

@@ -1,24 +1,24 @@
 /** The entry point of the `sextet` command. Exit codes: 0 success, 1 failure, 2 usage error. */
 import { SEXTET_VERSION } from '../base/version.js';
 import { saveCodeCache } from '../server/bundle/api.js';
-import { runningDeployments } from '../tools/running/deployments.js';
-import { ORIGIN_VARIABLE } from '../tools/running/launched.js';
-import { clientArguments } from './client/cli.js';
-import { isClientShim } from './client/program.js';
-import { currentShell, program } from './cluster/shell-command.js';
+import { runningDeployments } from '../deploy/running/deployments.js';
+import { ORIGIN_VARIABLE } from '../deploy/running/launched.js';
+import { clientArguments } from './client.js';
+import { isClientShim } from '../redis-cli/program.js';
+import { currentShell, program } from './up/shell-command.js';
 import { findSubcommand, parseCommandLine } from './command-line.js';
 import { findProject, type Project } from './deployment/project.js';
 import { isStart, selectionOf } from './deployment/selection.js';
-import { runProgram } from './run-program.js';
-import type { Subcommand } from './subcommand.js';
-import type { Terminal } from './terminal.js';
+import { runProgram } from '../terminal/run-program.js';
+import type { Subcommand } from '../terminal/subcommand.js';
+import type { Terminal } from '../terminal/terminal.js';
 
 export { DevClient } from '../embed/dev/client.js';
 export { findDevDirectory } from '../embed/dev/location.js';
 export { serveDirectory } from '../embed/dev/server.js';
 export { subprocessStarters } from '../embed/subprocess/start.js';
-export { serveGrading } from './exercise/worker.js';
-export { serveSeeds } from './seeds/worker.js';
+export { serveGrading } from '../learn/homework/worker.js';
+export { serveSeeds } from './sim/worker.js';
 
 // Here and not in `main`, because the other exports need the cache too.
 saveCodeCache('started');

@@ -1,10 +1,17 @@
 /** `sextet node`: stops, kills, starts, restarts, pauses or resumes single nodes of `sextet up` or of `exec`. */
-import { NODE_ACTIONS } from '../tools/running/node-control.js';
-import { DIR_OPTION, NO_COLOR_OPTION, PORT_RANGE } from './common-options.js';
+import { NODE_ACTIONS } from '../deploy/running/node-control.js';
+import { DIR_OPTION, NO_COLOR_OPTION, PORT_RANGE } from '../terminal/common-options.js';
 import { directoryOf } from './servers.js';
-import { GIVEN, integerOption, type ParsedOptions, stringOption, type Subcommand, UsageError } from './subcommand.js';
-import type { Terminal } from './terminal.js';
-import { LIKE_OPTION } from './deployment/like.js';
+import {
+  GIVEN,
+  integerOption,
+  type ParsedOptions,
+  stringOption,
+  type Subcommand,
+  UsageError,
+} from '../terminal/subcommand.js';
+import type { Terminal } from '../terminal/terminal.js';
+import { LIKE_OPTION } from '../terminal/like-option.js';
 import { actOnNodes } from './fault/node-actions.js';
 import { execTargetsOf, nameOf, onlyNodeOf, targetWith, upTarget } from './fault/targets.js';
 

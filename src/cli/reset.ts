@@ -1,23 +1,23 @@
 /** `sextet reset`: returns running deployments to the keys, functions and roles of their first start. */
 import { relative, resolve } from 'node:path';
 import { serverCommand } from '../deploy/spawn.js';
-import { promote } from '../tools/admin/changes.js';
-import { startStopped } from '../tools/admin/local-members.js';
-import { type LocalTarget, withSurvey } from '../tools/admin/survey.js';
-import { displacedPrimaries, promoteThroughSentinels } from '../tools/running/first-roles.js';
-import { sentinelsOf } from '../tools/sentinel/local.js';
-import { ClusterDirectory } from '../tools/up/cluster-directory.js';
+import { promote } from '../admin/changes.js';
+import { startStopped } from '../admin/local/local-members.js';
+import { type LocalTarget, withSurvey } from '../admin/survey.js';
+import { displacedPrimaries, promoteThroughSentinels } from '../admin/local/first-roles.js';
+import { sentinelsOf } from '../deploy/up/sentinels.js';
+import { ClusterDirectory } from '../deploy/directory/cluster-directory.js';
 import { withOperator } from './admin/operator.js';
 import { refuseStopped } from './admin/target.js';
-import { DIR_OPTION, NO_COLOR_OPTION } from './common-options.js';
+import { DIR_OPTION, NO_COLOR_OPTION } from '../terminal/common-options.js';
 import { labelOf } from './deployment/job.js';
 import { fill } from './deployment/seed.js';
 import { deploymentsOf, noDeploymentArgs, type Source } from './deployment/selection.js';
 import { directoryOf, localTarget } from './servers.js';
-import type { ParsedOptions, Subcommand } from './subcommand.js';
-import type { Terminal } from './terminal.js';
-import { endFaults } from '../tools/faults/local.js';
-import { untilAgreed } from '../tools/running/restart.js';
+import type { ParsedOptions, Subcommand } from '../terminal/subcommand.js';
+import type { Terminal } from '../terminal/terminal.js';
+import { endFaults } from '../deploy/faults/local.js';
+import { untilAgreed } from '../deploy/running/restart.js';
 import { askExec, execDeploymentsOf } from './exec/control-client.js';
 
 const OPTIONS = { dir: DIR_OPTION, noColor: NO_COLOR_OPTION };

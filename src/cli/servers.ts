@@ -10,28 +10,28 @@
  */
 import { existsSync, realpathSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { type Address, isLoopback } from '../client/address.js';
-import { fieldOf } from '../client/info.js';
+import { type Address, isLoopback } from '../parsers/address.js';
+import { fieldOf } from '../parsers/info.js';
 import { runningSettings } from '../embed/dev/join.js';
 import { findDevDirectory } from '../embed/dev/location.js';
 import type { Settings } from '../embed/dev/settings.js';
 import { SextetError } from '../embed/error.js';
-import { describeSplit } from '../tools/admin/replication-topology.js';
-import { type LocalTarget, openServer, type ReachableNode, withSurvey } from '../tools/admin/survey.js';
-import { ClusterDirectory, DEFAULT_DEV_DIR } from '../tools/up/cluster-directory.js';
-import type { Endpoint } from '../tools/net/access.js';
-import { entryOf } from '../tools/net/entry.js';
+import { describeSplit } from '../parsers/replication-topology.js';
+import { type LocalTarget, openServer, type ReachableNode, withSurvey } from '../admin/survey.js';
+import { ClusterDirectory, DEFAULT_DEV_DIR } from '../deploy/directory/cluster-directory.js';
+import type { Endpoint } from '../client/access.js';
+import { entryOf } from '../admin/entry.js';
 import { LOCALHOST } from '../deploy/ports.js';
-import { deploymentOn, hasDeployment } from '../tools/running/deployments.js';
-import { discoverNodes, isRunning } from '../tools/running/discovery.js';
-import { unreachableNodes } from '../tools/faults/in-force.js';
-import { presentPrimariesOf, sentinelsByEpoch } from '../tools/running/present-primaries.js';
-import { orphansOf } from '../tools/running/orphans.js';
-import { PRIMARY_NAME, serversOf } from '../tools/sentinel/local.js';
-import { addressOfMember } from '../tools/up/moved-nodes.js';
-import { counted, isCode, UserError } from '../tools/user-error.js';
-import { currentShell, formatCommand, program } from './cluster/shell-command.js';
-import { DEFAULT_DIR } from './common-options.js';
+import { deploymentOn, hasDeployment } from '../deploy/running/deployments.js';
+import { discoverNodes, isRunning } from '../deploy/running/discovery.js';
+import { unreachableNodes } from '../deploy/faults/in-force.js';
+import { presentPrimariesOf, sentinelsByEpoch } from '../admin/local/present-primaries.js';
+import { orphansOf } from '../deploy/running/orphans.js';
+import { PRIMARY_NAME, serversOf } from '../deploy/up/sentinels.js';
+import { addressOfMember } from '../deploy/directory/moved-nodes.js';
+import { counted, isCode, UserError } from '../system/user-error.js';
+import { currentShell, formatCommand, program } from './up/shell-command.js';
+import { DEFAULT_DIR } from '../terminal/common-options.js';
 import {
   type ConnectionSettings,
   locationOf,
@@ -40,14 +40,14 @@ import {
   type Server,
   type ServerOptions,
   serverAt,
-} from './endpoints.js';
+} from '../terminal/endpoints.js';
 import { FILE_NAME } from './deployment/file.js';
 import { foldersFrom, isRepository, projectOf } from './deployment/project.js';
 import { type Deployment, onlyDirectoryOf, selectionOf } from './deployment/selection.js';
 import { straysOf } from './deployment/strays.js';
 import { askExec, CONTROL_VARIABLE, execDeploymentsOf } from './exec/control-client.js';
-import { GIVEN, UsageError } from './subcommand.js';
-import type { Terminal } from './terminal.js';
+import { GIVEN, UsageError } from '../terminal/subcommand.js';
+import type { Terminal } from '../terminal/terminal.js';
 
 type DirOptions = Pick<ServerOptions, 'dir' | typeof GIVEN>;
 

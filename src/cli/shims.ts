@@ -1,12 +1,12 @@
 /** `sextet shims`: lets scripts and tutorials that call redis-server and redis-cli run without Redis. */
 import { delimiter, resolve } from 'node:path';
 import { plugAndPlayFlags } from '../embed/dev/launch.js';
-import { writeShims } from '../tools/shims.js';
-import { shellQuote } from '../tools/shell-quote.js';
-import { NO_COLOR_OPTION } from './common-options.js';
-import { LIKE_OPTION } from './deployment/like.js';
-import { type ParsedOptions, type Subcommand, UsageError } from './subcommand.js';
-import type { Terminal } from './terminal.js';
+import { writeShims } from '../deploy/shims.js';
+import { shellQuote } from '../system/shell-quote.js';
+import { NO_COLOR_OPTION } from '../terminal/common-options.js';
+import { LIKE_OPTION } from '../terminal/like-option.js';
+import { type ParsedOptions, type Subcommand, UsageError } from '../terminal/subcommand.js';
+import type { Terminal } from '../terminal/terminal.js';
 
 const OPTIONS = {
   // The shims read SEXTET_LIKE when they run, so its present value is not written into them.

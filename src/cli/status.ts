@@ -3,21 +3,21 @@
  * whether they agree on the topology. The exit code is 0 if the deployment is healthy.
  */
 import { join } from 'node:path';
-import { formatAddress } from '../client/address.js';
+import { formatAddress } from '../parsers/address.js';
 import { FILES } from '../embed/dev/directory.js';
-import { type Target, withSurvey } from '../tools/admin/survey.js';
-import { ClusterDirectory } from '../tools/up/cluster-directory.js';
-import { inspectionEntryOf } from '../tools/net/entry.js';
-import { Interrupted } from '../tools/net/errors.js';
-import { listeningPortsOf, withoutBusPorts } from '../tools/running/listeners.js';
-import { orphansOf } from '../tools/running/orphans.js';
-import { isPaused } from '../tools/running/processes.js';
-import { UserError } from '../tools/user-error.js';
-import { until } from '../tools/wait.js';
+import { type Target, withSurvey } from '../admin/survey.js';
+import { ClusterDirectory } from '../deploy/directory/cluster-directory.js';
+import { inspectionEntryOf } from '../admin/entry.js';
+import { Interrupted } from '../client/errors.js';
+import { listeningPortsOf, withoutBusPorts } from '../deploy/running/listeners.js';
+import { orphansOf } from '../deploy/running/orphans.js';
+import { isPaused } from '../system/processes.js';
+import { UserError } from '../system/user-error.js';
+import { until } from '../system/wait.js';
 import { asOwn, atMostOneAddress, targetOf } from './admin/target.js';
-import { localAccessOf, withGuiAdvice } from './cluster/gui-advice.js';
-import { restStatusOf } from './cluster/local-rest.js';
-import { currentShell, formatCommand } from './cluster/shell-command.js';
+import { localAccessOf, withGuiAdvice } from './up/gui-advice.js';
+import { restStatusOf } from './up/local-rest.js';
+import { currentShell, formatCommand } from './up/shell-command.js';
 import {
   type Status,
   statusJson,
@@ -27,12 +27,12 @@ import {
   withFaults,
   withNodeChanges,
   withProxy,
-} from './cluster/status-report.js';
-import { watch } from './cluster/watch.js';
-import { NO_COLOR_OPTION } from './common-options.js';
+} from './up/status-report.js';
+import { watch } from './up/watch.js';
+import { NO_COLOR_OPTION } from '../terminal/common-options.js';
 import { driftOf } from './deployment/drift.js';
 import { type Deployment, deploymentsOf, selectionOf } from './deployment/selection.js';
-import { namedServer, SERVER_OPTIONS, type Server, type ServerOptions } from './endpoints.js';
+import { namedServer, SERVER_OPTIONS, type Server, type ServerOptions } from '../terminal/endpoints.js';
 import {
   describeRemoved,
   developmentOf,
@@ -46,9 +46,9 @@ import {
 } from './servers.js';
 import { localProxyOf } from './proxy/local.js';
 import { withSentinelStatus } from './sentinel/status.js';
-import { flagOption, type ParsedOptions, type Subcommand } from './subcommand.js';
-import type { Terminal } from './terminal.js';
-import type { Location } from '../tools/net/deployment.js';
+import { flagOption, type ParsedOptions, type Subcommand } from '../terminal/subcommand.js';
+import type { Terminal } from '../terminal/terminal.js';
+import type { Location } from '../client/deployment.js';
 import { faultsOfTarget, healCommandOf } from './fault/in-force.js';
 
 const OPTIONS = {

@@ -2,7 +2,7 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { isIPv6 } from 'node:net';
 import { endianness, networkInterfaces } from 'node:os';
-import { isLoopback } from '../client/address.js';
+import { isLoopback } from '../parsers/address.js';
 import { parseAnnounceRules } from '../slots/announce-rules.js';
 import { LOCALHOST } from './ports.js';
 import { passwordIn, type Setting, valueIn } from './redis-conf.js';

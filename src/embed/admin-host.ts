@@ -5,9 +5,9 @@
  * clock, as those of WAIT and of a paused write do. A virtual clock is therefore advanced while nothing else happens.
  */
 import { realTimeout } from '../server/real-timers.js';
-import { SILENCE_MS } from '../tools/admin/survey.js';
-import { type ClientHost, REAL_HOST, type Transport, type TransportEvents } from '../tools/net/client-host.js';
-import { pause } from '../tools/wait.js';
+import { SILENCE_MS } from '../admin/survey.js';
+import { type ClientHost, REAL_HOST, type Transport, type TransportEvents } from '../client/client-host.js';
+import { pause } from '../system/wait.js';
 import type { TestClusterNode } from './cluster-node.js';
 import { nodeFinder } from './cluster-report.js';
 import type { Instance } from './server.js';

@@ -1,20 +1,20 @@
 /**
- * Runs the operations of tools/admin/changes.ts on an embedded cluster, and rewords their errors for a test. The build
+ * Runs the operations of admin/changes.ts on an embedded cluster, and rewords their errors for a test. The build
  * loads this file and the administration code on first use.
  */
-import { fieldOf, parseInfo, replicasOf } from '../client/info.js';
-import { addNode, moveSlot, type Operator, promote, removeNode } from '../tools/admin/changes.js';
-import { ChangeError, type FailureCode, NodeDown } from '../tools/admin/errors.js';
-import { forget, leastReplicatedPrimary } from '../tools/admin/membership.js';
-import { findOpenSlots, reopen } from '../tools/admin/open-slots.js';
-import { configOf, findNode, requireReachable, send, viewOf } from '../tools/admin/operations.js';
-import { keyMoveOf, moveKeys, moveListedKeys } from '../tools/admin/slot-keys.js';
-import { isReachable, type Survey, withSurvey } from '../tools/admin/survey.js';
-import type { Endpoint } from '../tools/net/access.js';
-import type { ClientHost } from '../tools/net/client-host.js';
-import type { Credentials } from '../tools/net/connection.js';
-import { Interrupted } from '../tools/net/errors.js';
-import { UserError } from '../tools/user-error.js';
+import { fieldOf, parseInfo, replicasOf } from '../parsers/info.js';
+import { addNode, moveSlot, type Operator, promote, removeNode } from '../admin/changes.js';
+import { ChangeError, type FailureCode, NodeDown } from '../admin/errors.js';
+import { forget, leastReplicatedPrimary } from '../admin/membership.js';
+import { findOpenSlots, reopen } from '../admin/open-slots.js';
+import { configOf, findNode, requireReachable, send, viewOf } from '../admin/operations.js';
+import { keyMoveOf, moveKeys, moveListedKeys } from '../admin/slot-keys.js';
+import { isReachable, type Survey, withSurvey } from '../admin/survey.js';
+import type { Endpoint } from '../client/access.js';
+import type { ClientHost } from '../client/client-host.js';
+import type { Credentials } from '../client/connection.js';
+import { Interrupted } from '../client/errors.js';
+import { UserError } from '../system/user-error.js';
 import { type AdministeredCluster, downError, withAdminHost } from './admin-host.js';
 import { CallQueue } from './calls.js';
 import type { TestClusterNode } from './cluster-node.js';

@@ -8,7 +8,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { realWallMs } from '../server/real-timers.js';
-import { certify, makeAuthority } from '../tools/tls/certificates.js';
+import { certify, makeAuthority } from '../deploy/tls/certificates.js';
 import { HOST_NAME } from '../deploy/host-name.js';
 import { readInputFile } from './input-files.js';
 import { HOST } from './ports.js';

@@ -3,12 +3,12 @@
  *
  * No CLUSTER MEET is needed to start a layout: each node gets a nodes.conf that lists all nodes, as after a restart.
  */
-import { durabilityProblem, inSyncNodesOf } from '../client/durability.js';
-import type { Fields } from '../client/info.js';
+import { durabilityProblem, inSyncNodesOf } from '../parsers/durability.js';
+import type { Fields } from '../parsers/info.js';
 import type { SavedNode } from '../gossip/node-table.js';
 import { formatNodesConf, nodeWithoutLine } from '../gossip/nodes-conf.js';
 import { formatRanges, type SlotRange } from '../slots/slot-set.js';
-import type { Transport, TransportEvents } from '../tools/net/client-host.js';
+import type { Transport, TransportEvents } from '../client/client-host.js';
 import type { SlotClaimer } from './event-poller.js';
 import { HOST } from './ports.js';
 import type { TestServer } from './server.js';

@@ -1,9 +1,9 @@
 /** Explains why an embedded cluster does not settle: one sentence with the cause, then one line for each node. */
-import type { Address } from '../client/address.js';
-import { isDurable } from '../client/durability.js';
-import type { NodeLine } from '../client/cluster-nodes.js';
+import type { Address } from '../parsers/address.js';
+import { isDurable } from '../parsers/durability.js';
+import type { NodeLine } from '../parsers/cluster-nodes.js';
 import { formatRanges, SLOT_COUNT } from '../slots/slot-set.js';
-import { parseView } from '../tools/topology.js';
+import { parseView } from '../parsers/topology.js';
 import { durabilityProblems, type TestClusterNode } from './cluster-node.js';
 import { bytesOf } from './connection.js';
 

@@ -3,14 +3,14 @@ import type { InspectOptions } from 'node:util';
 import { EventEmitter } from 'node:events';
 import { busPortOf, findPorts, isPortInUse } from '../deploy/ports.js';
 import type { Timer } from '../base/host.js';
-import { inSyncNodesOf } from '../client/durability.js';
-import { announcementsFor } from '../client/listed-replicas.js';
-import { parseRedirect } from '../client/redirect.js';
+import { inSyncNodesOf } from '../parsers/durability.js';
+import { announcementsFor } from '../parsers/listed-replicas.js';
+import { parseRedirect } from '../parsers/redirect.js';
 import type { Reply as RawReply } from '../resp/reply-reader.js';
 import { rangeArguments } from '../slots/atomic/dialect.js';
 import { keySlot } from '../slots/key-slot.js';
 import { divideSlots, SLOT_COUNT } from '../slots/slot-set.js';
-import { within } from '../tools/wait.js';
+import { within } from '../system/wait.js';
 import { Administration } from './administration.js';
 import { apiCall, CallQueue, keepAlive } from './calls.js';
 import {

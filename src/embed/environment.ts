@@ -1,6 +1,6 @@
 /** The environment variables that tell tests and child processes where a server, cluster or Sentinel group listens. */
 import { percentEncoded } from '../base/raw-text.js';
-import { type Address, formatAddress } from '../client/address.js';
+import { type Address, formatAddress } from '../parsers/address.js';
 import type { DevServer } from './dev/client.js';
 import type { Cluster, SentinelDeployment, Server } from './public.js';
 

@@ -7,7 +7,7 @@ import { isIPv4 } from 'node:net';
 import { resolve } from 'node:path';
 import { conflictIn } from '../faults/actions.js';
 import { latencyProblem } from '../faults/network.js';
-import { DURABILITY_MODES, QUORUM_DIRECTIVES } from '../client/durability.js';
+import { DURABILITY_MODES, QUORUM_DIRECTIVES } from '../parsers/durability.js';
 import { expectedLike, findLike, LIKE_NAMES } from '../node/config/like.js';
 import { MODULE_NAMES, parseModules } from '../base/modules.js';
 import { PROFILE_NAMES } from '../base/profiles.js';

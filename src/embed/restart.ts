@@ -1,5 +1,5 @@
 import { findPorts, HOST_DIRECTIVES } from '../deploy/ports.js';
-import { loopbackProblem } from '../tools/net/loopback-address.js';
+import { loopbackProblem } from '../deploy/running/loopback-address.js';
 import { SextetError } from './error.js';
 import { serviceOf } from './like.js';
 import { freePorts, HOST } from './ports.js';

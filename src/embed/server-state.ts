@@ -9,7 +9,7 @@
  * Those need a new connection, because the buffers of the first one would count towards `maxmemory`.
  */
 import type { ProfileName } from '../base/profiles.js';
-import { keyCountsOf, parseInfo } from '../client/info.js';
+import { keyCountsOf, parseInfo } from '../parsers/info.js';
 import { BUILTIN_MODULES } from '../modules/builtin.js';
 import { definitionsOf, dumpCommandsOf } from '../modules/definitions.js';
 import { DIRECTIVES } from '../node/config/table.js';

@@ -13,7 +13,7 @@ import { KEY_TYPE_NAMES } from '../keyspace/types/modules/module-type.js';
 import type { Reply as RawReply } from '../resp/reply-reader.js';
 import { realTimeout } from '../server/real-timers.js';
 import { createRestEndpoint, type RestEndpoint, restLines } from '../deploy/rest-endpoint.js';
-import { pause } from '../tools/wait.js';
+import { pause } from '../system/wait.js';
 import { apiCall, keepAlive } from './calls.js';
 import { acquireCertificates, type Certificates } from './certificates.js';
 import { type ApiConnection, checkCommand, executeAll } from './connection.js';

@@ -2,8 +2,8 @@
  * Finds the writes that a fixture is about to discard although no test has seen them, such as those of a `beforeAll`.
  * It compares INFO commandstats, so its cost does not depend on the keys, and keys that expire do not count.
  */
-import { count, parseInfo, parsePairs } from '../client/info.js';
-import { within } from '../tools/wait.js';
+import { count, parseInfo, parsePairs } from '../parsers/info.js';
+import { within } from '../system/wait.js';
 import { bytesOf, type CommandArgs, listOf } from './connection.js';
 import type { Cluster, Server } from './public.js';
 import type { TestServer } from './server.js';

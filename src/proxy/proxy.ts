@@ -10,7 +10,7 @@
  */
 import type { Host, Timer } from '../base/host.js';
 import { DEFAULT_PROFILE, type Profile } from '../base/profiles.js';
-import type { Address } from '../client/address.js';
+import type { Address } from '../parsers/address.js';
 import { RequestParser } from '../resp/reader.js';
 import { ClusterMap } from './backend/cluster-map.js';
 import { Discovery } from './backend/discovery.js';

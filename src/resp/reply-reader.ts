@@ -1,6 +1,6 @@
 /**
  * Reads RESP2 replies with redis-parser, for the in-process client of the test API and the simulator's clients.
- * Servers use reply-parser.ts, which has RESP3 and a size limit. The tools use tools/net/reply-decoder.ts.
+ * Servers use reply-parser.ts, which has RESP3 and a size limit. The tools use client/reply-decoder.ts.
  *
  * Returned buffers are views of the input, so the caller must not modify the input afterwards.
  */

@@ -1,5 +1,5 @@
 /** Picks the fields of a server's INFO reply that a sentinel uses. */
-import { parseInfo, replicasOf } from '../client/info.js';
+import { parseInfo, replicasOf } from '../parsers/info.js';
 import { isPort } from './settings.js';
 
 export const DEFAULT_PRIORITY = 100;

@@ -1,6 +1,6 @@
 /** The state of one sentinel, and the effects of the step that is running. */
 import type { LogLevel } from '../base/host.js';
-import { formatAddress } from '../client/address.js';
+import { formatAddress } from '../parsers/address.js';
 import type { Address, Connection, Instance, Primary } from './model.js';
 import { ScriptQueue } from './scripts.js';
 import { DEFAULT_GLOBALS, DEFAULT_PERIODS } from './settings.js';

@@ -2,8 +2,8 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import { parseCommandLine } from '../../src/cli/command-line.js';
-import { CLIENT_OPTIONS, SERVER_OPTIONS } from '../../src/cli/endpoints.js';
-import { type OptionSpec, UsageError } from '../../src/cli/subcommand.js';
+import { CLIENT_OPTIONS, SERVER_OPTIONS } from '../../src/terminal/endpoints.js';
+import { type OptionSpec, UsageError } from '../../src/terminal/subcommand.js';
 import { SUBCOMMANDS } from '../../src/cli/subcommands.js';
 import { COMMAND_LINES, splitLine } from './command-lines.js';
 

@@ -7,10 +7,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { parseCommandLine, parseOptions } from '../../src/cli/command-line.js';
-import { doctorCommand, runDoctor } from '../../src/cli/doctor.js';
-import { ClusterDirectory } from '../../src/tools/up/cluster-directory.js';
+import { doctorCommand, runDoctor } from '../../src/cli/admin/doctor.js';
+import { ClusterDirectory } from '../../src/deploy/directory/cluster-directory.js';
 import { closeServers, serve } from '../tools/mock-server.js';
-import { Terminal } from '../../src/cli/terminal.js';
+import { Terminal } from '../../src/terminal/terminal.js';
 import { FakeStream } from './fake-stream.js';
 
 const SEXTET_DIR = join(import.meta.dirname, 'none');
@@ -67,9 +67,9 @@ test('doctor escapes terminal control sequences from a server, and preserves the
 });
 
 test('the remedies name valid sextet commands, and never redis-cli', () => {
-  const dir = join(import.meta.dirname, '../../src/tools/doctor');
+  const dir = join(import.meta.dirname, '../../src/admin/doctor');
   const paths = readdirSync(dir, { recursive: true, encoding: 'utf8' }).filter((name) => name.endsWith('.ts'));
-  const advice = join(import.meta.dirname, '../../src/tools/net/access-advice.ts');
+  const advice = join(import.meta.dirname, '../../src/client/access-advice.ts');
   const source = [advice, ...paths.map((path) => join(dir, path))].map((path) => readFileSync(path, 'utf8')).join('');
   expect(source).not.toContain('redis-cli');
   const lines = [...source.matchAll(/"sextet ([a-z][^"]*)"/g)].map(([, line]) => line.replace(/<.*?>/g, '7000'));

@@ -3,10 +3,10 @@ import { expect, test } from 'vitest';
 import { parseOptions } from '../../src/cli/command-line.js';
 import { backupCommand, restoreCommand } from '../../src/cli/copy/backup.js';
 import { copyCommand } from '../../src/cli/copy/copy.js';
-import { doctorCommand } from '../../src/cli/doctor.js';
-import { locationOf, NO_SETTINGS, namedServers, parseServer } from '../../src/cli/endpoints.js';
-import type { Subcommand } from '../../src/cli/subcommand.js';
-import { Terminal } from '../../src/cli/terminal.js';
+import { doctorCommand } from '../../src/cli/admin/doctor.js';
+import { locationOf, NO_SETTINGS, namedServers, parseServer } from '../../src/terminal/endpoints.js';
+import type { Subcommand } from '../../src/terminal/subcommand.js';
+import { Terminal } from '../../src/terminal/terminal.js';
 import { FakeStream } from './fake-stream.js';
 
 const parseLocation = (url) => locationOf(parseServer(url, NO_SETTINGS));

@@ -2,9 +2,9 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { splitArguments } from '../../src/base/quoting.js';
-import { csvKey, jsonKey, printable, printableBytes, formatKey } from '../../src/cli/key-text.js';
-import { Terminal } from '../../src/cli/terminal.js';
-import { widthOf } from '../../src/cli/text-width.js';
+import { csvKey, jsonKey, printable, printableBytes, formatKey } from '../../src/terminal/key-text.js';
+import { Terminal } from '../../src/terminal/terminal.js';
+import { widthOf } from '../../src/terminal/text-width.js';
 import { tries } from '../support/tries.js';
 import { FakeStream } from './fake-stream.js';
 

@@ -5,9 +5,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { expect, onTestFinished, test } from 'vitest';
-import { HttpClient, originOf } from '../../src/cli/race/http-client.js';
-import { readHttpFile } from '../../src/cli/race/http-file.js';
-import { addEnvironment } from '../../src/cli/race/variables.js';
+import { HttpClient, originOf } from '../../src/explore/race/http-client.js';
+import { readHttpFile } from '../../src/explore/race/http-file.js';
+import { addEnvironment } from '../../src/explore/race/variables.js';
 
 function fileOf(content) {
   const dir = mkdtempSync(join(tmpdir(), 'sextet-race-'));

@@ -5,9 +5,9 @@ import { type AddressInfo, createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { isAllowed, parseAllowed } from '../../src/cli/race/allowed.js';
-import { springVariables } from '../../src/cli/race/spring.js';
-import { hasProc } from '../../src/tools/running/processes.js';
+import { isAllowed, parseAllowed } from '../../src/explore/race/allowed.js';
+import { springVariables } from '../../src/explore/race/spring.js';
+import { hasProc } from '../../src/system/processes.js';
 import { runRace } from '../support/run-race.mjs';
 
 test.each([

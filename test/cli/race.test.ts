@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
-import { selectorOf } from '../../src/cli/race/response.js';
-import { mayConflict } from '../../src/embed/explore/pairs/conflicts.js';
-import { judge } from '../../src/embed/explore/pairs/rule.js';
-import { parseBody } from '../../src/embed/explore/pairs/pattern.js';
-import { mismatchOf, SerialOrder } from '../../src/embed/explore/pairs/serial.js';
+import { selectorOf } from '../../src/explore/race/response.js';
+import { mayConflict } from '../../src/explore/pairs/conflicts.js';
+import { judge } from '../../src/explore/pairs/rule.js';
+import { parseBody } from '../../src/explore/pairs/pattern.js';
+import { mismatchOf, SerialOrder } from '../../src/explore/pairs/serial.js';
 
 const ok = (body, status = 200) => ({ status, body });
 

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { redactCredentials } from '../../src/cli/redact.js';
+import { redactCredentials } from '../../src/terminal/redact.js';
 
 test.each([
   ['app:secret@db:6379', '…@db:6379'],

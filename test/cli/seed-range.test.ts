@@ -3,8 +3,8 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { runSeedRange } from '../../src/cli/seeds/range.js';
-import { Terminal } from '../../src/cli/terminal.js';
+import { runSeedRange } from '../../src/cli/sim/range.js';
+import { Terminal } from '../../src/terminal/terminal.js';
 import { FakeStream } from './fake-stream.js';
 
 /** Runs the seeds 1 to 4. `script` runs before each result, and the odd seeds fail. */

@@ -1,14 +1,14 @@
 /** Tests the modes, output and usage errors of `sextet sim`. */
 import { describe, expect, test } from 'vitest';
 import { parseOptions } from '../../src/cli/command-line.js';
-import { UsageError } from '../../src/cli/subcommand.js';
-import { commandFor, runSim, simCommand } from '../../src/cli/sim.js';
-import { PlaybackHost } from '../../src/lab/playback-host.js';
+import { UsageError } from '../../src/terminal/subcommand.js';
+import { commandFor, runSim, simCommand } from '../../src/cli/sim/sim.js';
+import { PlaybackHost } from '../../src/learn/lab/playback-host.js';
 import { compileLua } from '../../src/server/lua-module.js';
-import { LESSONS } from '../../src/sim/lessons/table.js';
-import { linkOf } from '../../src/sim/playback/link.js';
-import type { Scenario } from '../../src/sim/playback/types.js';
-import { Terminal } from '../../src/cli/terminal.js';
+import { LESSONS } from '../../src/learn/lessons/table.js';
+import { linkOf } from '../../src/learn/playback/link.js';
+import type { Scenario } from '../../src/learn/playback/types.js';
+import { Terminal } from '../../src/terminal/terminal.js';
 import { ClosedPipe, FakeStream } from './fake-stream.js';
 
 const BASE_SCENARIO: Scenario = {

@@ -1,8 +1,8 @@
 /** Tests tables, colors and progress output on a TTY and in a pipe. */
 import { expect, test } from 'vitest';
-import { clusterTable } from '../../src/cli/cluster/cluster-table.js';
-import { Terminal, shouldUseColor } from '../../src/cli/terminal.js';
-import { parseView } from '../../src/tools/topology.js';
+import { clusterTable } from '../../src/cli/up/cluster-table.js';
+import { Terminal, shouldUseColor } from '../../src/terminal/terminal.js';
+import { parseView } from '../../src/parsers/topology.js';
 import { FakeStream } from './fake-stream.js';
 
 const [A, B, C] = ['a', 'b', 'c'].map((letter) => letter.repeat(40)) as [string, string, string];

@@ -1,9 +1,9 @@
 /** The parsers that every client of a server shares. The replies have the forms of Redis 7.0 and Valkey 9.1. */
 import { expect, test } from 'vitest';
-import { formatAddress, parseAddress, resolveUnknownHost } from '../../src/client/address.js';
-import { parseClusterNodes } from '../../src/client/cluster-nodes.js';
-import { keyCountsOf, parseInfo, parseInfoSections, primaryAddressOf, replicasOf } from '../../src/client/info.js';
-import { parseRedirect } from '../../src/client/redirect.js';
+import { formatAddress, parseAddress, resolveUnknownHost } from '../../src/parsers/address.js';
+import { parseClusterNodes } from '../../src/parsers/cluster-nodes.js';
+import { keyCountsOf, parseInfo, parseInfoSections, primaryAddressOf, replicasOf } from '../../src/parsers/info.js';
+import { parseRedirect } from '../../src/parsers/redirect.js';
 
 test.each([
   ['10.0.0.1:7000', { host: '10.0.0.1', port: 7000 }],

@@ -17,7 +17,7 @@ export const clientOptions = [];
 export async function makeCredentials() {
   // Imported here, so that `conformance:cli` can load and give its advice in a clone without node_modules.
   const { tsImport } = await import('tsx/esm/api');
-  const { certify, makeAuthority } = await tsImport('../../src/tools/tls/certificates.ts', import.meta.url);
+  const { certify, makeAuthority } = await tsImport('../../src/deploy/tls/certificates.ts', import.meta.url);
   const authority = makeAuthority('proof', Date.now(), 2);
   const { certificate, key } = certify(authority, 'node', ['127.0.0.1'], Date.now(), 2);
   const folder = mkdtempSync(join(tmpdir(), 'sextet-tls-'));

@@ -1,6 +1,6 @@
 /** Ordinary facts about a node, which a test changes in one respect. */
-import type { FenceNode } from '../../src/copy/fence.js';
-import type { NodeStatus } from '../../src/copy/lineage.js';
+import type { FenceNode } from '../../src/copy/core/fence.js';
+import type { NodeStatus } from '../../src/copy/core/lineage.js';
 
 export function statusOf(address: string, changes: Partial<NodeStatus> = {}): NodeStatus {
   const history = {

@@ -1,10 +1,10 @@
 /** The follower's state machine, with a scripted environment. The simulation runs it against servers. */
 import { expect, test } from 'vitest';
-import { LEASE_MS } from '../../src/copy/cutover.js';
-import { type FollowState, formatState, newState, parseState } from '../../src/copy/follow-state.js';
-import { Follower } from '../../src/copy/follower.js';
-import type { NodeStatus } from '../../src/copy/lineage.js';
-import type { Effect, Event } from '../../src/copy/protocol.js';
+import { LEASE_MS } from '../../src/copy/core/cutover.js';
+import { type FollowState, formatState, newState, parseState } from '../../src/copy/core/follow-state.js';
+import { Follower } from '../../src/copy/core/follower.js';
+import type { NodeStatus } from '../../src/copy/core/lineage.js';
+import type { Effect, Event } from '../../src/copy/core/protocol.js';
 import { fenceNode, statusOf } from './facts.js';
 
 const CHECKPOINT = { replid: 'id a', offset: 100, database: 0 };

@@ -1,6 +1,6 @@
 /** The follower's key ledger against a plain Set, on a simulated disk. A tiny journal makes it use several levels. */
 import { expect, test } from 'vitest';
-import { KeyLedger } from '../../src/copy/key-ledger.js';
+import { KeyLedger } from '../../src/copy/core/key-ledger.js';
 import { Random } from '../../src/sim/random.js';
 import { Disk, DiskFiles } from '../../src/sim/simulation/disk.js';
 

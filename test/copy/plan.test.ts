@@ -1,8 +1,8 @@
 /** The truth tables of a copy's plan and of a cutover's fence: one valid case, and the effect of each change. */
 import { expect, test } from 'vitest';
-import { decideFence } from '../../src/copy/fence.js';
-import { targetLossOf } from '../../src/copy/lineage.js';
-import { decidePlan } from '../../src/copy/plan.js';
+import { decideFence } from '../../src/copy/core/fence.js';
+import { targetLossOf } from '../../src/copy/core/lineage.js';
+import { decidePlan } from '../../src/copy/core/plan.js';
 import { fenceNode, statusOf } from './facts.js';
 
 const side = (name: string) => ({

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { markMoves, movedSlotsOf, renumberOwners, type SlotOwners } from '../../src/copy/slot-owners.js';
+import { markMoves, movedSlotsOf, renumberOwners, type SlotOwners } from '../../src/copy/core/slot-owners.js';
 import { statusOf } from './facts.js';
 
 /** One digit for each slot. */

@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { createServer } from 'node:net';
 import { expect, test } from 'vitest';
 import { isPortFree } from '../../src/server/net/port-probe.js';
-import { describePortOwner } from '../../src/tools/up/port-owner.js';
+import { describePortOwner } from '../../src/deploy/up/port-owner.js';
 import { choosePorts, rangeStarts, startAnywhere, takenOf } from '../../src/deploy/ports.js';
 import { freePort } from '../support/ports.mjs';
 

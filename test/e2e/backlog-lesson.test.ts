@@ -1,7 +1,7 @@
 /** Runs the commands of the lesson "Offsets and the backlog" on Redis, and checks what its scenes say. */
 import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
-import { BACKLOG } from '../../src/sim/lessons/backlog.js';
+import { BACKLOG } from '../../src/learn/lessons/backlog.js';
 import { startServer, stopAll } from '../support/launcher.mjs';
 import { installedRedis, needProgram } from '../support/programs.mjs';
 

@@ -3,15 +3,15 @@ import fs from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, relative } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
-import { hasRest } from '../../src/cli/cluster/local-rest.js';
+import { hasRest } from '../../src/cli/up/local-rest.js';
 import { prepareDirectory } from '../../src/embed/dev/directory.js';
-import { storeAt } from '../../src/tools/copy/follow-store.js';
-import { makeDirectory, writeChunks, writeFiles, writeFilesSync } from '../../src/tools/durable-files.js';
-import { writeShims } from '../../src/tools/shims.js';
-import { lacksCertificates, provideCertificates } from '../../src/tools/tls/local.js';
-import { ClusterDirectory } from '../../src/tools/up/cluster-directory.js';
-import { completeChange } from '../../src/tools/up/pending-change.js';
-import { NodeFiles } from '../../src/tools/up/recovery/node-files.js';
+import { storeAt } from '../../src/copy/follow-store.js';
+import { makeDirectory, writeChunks, writeFiles, writeFilesSync } from '../../src/system/durable-files.js';
+import { writeShims } from '../../src/deploy/shims.js';
+import { lacksCertificates, provideCertificates } from '../../src/deploy/tls/local.js';
+import { ClusterDirectory } from '../../src/deploy/directory/cluster-directory.js';
+import { completeChange } from '../../src/deploy/directory/pending-change.js';
+import { NodeFiles } from '../../src/deploy/recovery/node-files.js';
 
 const disk = vi.hoisted(() => ({ onCall: (_call: string, _path: string): void => {} }));
 

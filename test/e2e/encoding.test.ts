@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { byteString } from '../../src/base/text.js';
-import { startServer as startEmbedded } from '../../src/embed/start.js';
+import { startServer as startEmbedded } from '../../src/package/start.js';
 import { startServer, stopAll, withServer } from '../support/launcher.mjs';
 import { until } from '../support/until.mjs';
 

@@ -3,8 +3,8 @@ import { chmodSync, chownSync, mkdtempSync, readdirSync, rmSync, statSync, write
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
-import { ClusterDirectory } from '../../src/tools/up/cluster-directory.js';
-import { writeFiles } from '../../src/tools/durable-files.js';
+import { ClusterDirectory } from '../../src/deploy/directory/cluster-directory.js';
+import { writeFiles } from '../../src/system/durable-files.js';
 import { startServer } from '../support/launcher.mjs';
 
 const [UID, GID] = process.getuid?.() === 0 ? [1234, 4321] : [process.getuid?.() ?? 0, process.getgid?.() ?? 0];

@@ -64,7 +64,7 @@ test('the code of optional features is outside the parts that every server loads
     'base/services/table.ts': 'services',
     'node/service/conditions.ts': 'services',
     'proxy/proxy.ts': 'proxy',
-    'tools/admin/changes.ts': 'cluster-changes',
+    'admin/changes.ts': 'cluster-changes',
     'scripting/sandbox.ts': 'lua',
     'server/tls/authorities.ts': 'tls',
     'server/rest/connection.ts': 'http',

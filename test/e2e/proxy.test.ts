@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { Redis } from 'ioredis';
 import { createClient } from 'redis';
 import { afterAll, expect, onTestFinished, test, vi } from 'vitest';
-import { startCluster } from '../../src/embed/start.js';
+import { startCluster } from '../../src/package/start.js';
 import { defaultSettings } from '../../src/proxy/settings.js';
 import { loadConfigFile } from '../../src/server/proxy/config-file.js';
 import { Client } from '../support/client.mjs';

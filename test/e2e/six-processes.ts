@@ -3,8 +3,8 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { serverCommand } from '../../src/deploy/spawn.js';
-import { startCluster, type RunningCluster } from '../../src/tools/up/cluster.js';
-import { ClusterDirectory } from '../../src/tools/up/cluster-directory.js';
+import { startCluster, type RunningCluster } from '../../src/deploy/up/cluster.js';
+import { ClusterDirectory } from '../../src/deploy/directory/cluster-directory.js';
 import type { Setting } from '../../src/deploy/redis-conf.js';
 
 export const ROOT = join(import.meta.dirname, '..', '..');

@@ -5,7 +5,7 @@ import { existsSync } from 'node:fs';
 import { createServer as createTlsServer } from 'node:tls';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
-import { certify, makeAuthority } from '../../src/tools/tls/certificates.js';
+import { certify, makeAuthority } from '../../src/deploy/tls/certificates.js';
 import { Client } from '../support/client.mjs';
 import { freePort, type Server, startServer } from '../support/launcher.mjs';
 import { decode, decodeTagged, encode, FrameScanner, ReplyError, splitFrames } from '../support/resp.mjs';

@@ -4,7 +4,7 @@ import type { CommandArgs } from '../../src/embed/connection.js';
 import type { InProcessInstance } from '../../src/embed/in-process/instance.js';
 import type { Server, ServerOptions } from '../../src/embed/public.js';
 import type { TestServer } from '../../src/embed/server.js';
-import { expiring } from '../../src/embed/start.js';
+import { expiring } from '../../src/package/start.js';
 import { LINES, POOLS } from '../conformance/differential/commands.mjs';
 import { makeRequest, parseLine, Random } from '../conformance/differential/grammar.mjs';
 import { PROFILE_LINES } from '../conformance/differential/profile-commands.mjs';

@@ -1,7 +1,7 @@
 /** The calls that change a cluster, beside faults. test/conformance/api/random-calls.mjs combines them at random. */
 import { expect, test } from 'vitest';
 import type { Cluster, ClusterNode, ClusterOptions } from '../../src/embed/public.js';
-import { explore } from '../../src/embed/start.js';
+import { explore } from '../../src/package/start.js';
 import { captureReports } from './explore-output.js';
 import { anotherPrimary, ioredisCluster, startTestCluster } from './scenarios/helpers.js';
 

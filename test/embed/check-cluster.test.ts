@@ -7,7 +7,7 @@ import { Findings } from '../../src/embed/check/findings.js';
 import type { Occurrence } from '../../src/embed/check/kinds.js';
 import type { EmbeddedServer } from '../../src/embed/in-process/server.js';
 import type { ServerOptions } from '../../src/embed/public.js';
-import { startCluster, startSentinel, startServer } from '../../src/embed/start.js';
+import { startCluster, startSentinel, startServer } from '../../src/package/start.js';
 
 async function start(options: ServerOptions = {}) {
   const server = (await startServer({ checkCluster: true, ...options })) as EmbeddedServer;

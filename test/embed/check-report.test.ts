@@ -12,7 +12,7 @@ import { Findings } from '../../src/embed/check/findings.js';
 import type { Occurrence } from '../../src/embed/check/kinds.js';
 import { formatReport, rulesOf } from '../../src/embed/check/report.js';
 import type { EmbeddedServer } from '../../src/embed/in-process/server.js';
-import { startServer } from '../../src/embed/start.js';
+import { startServer } from '../../src/package/start.js';
 import { slotOfText } from '../../src/slots/key-slot.js';
 import { CASES } from '../conformance/packages/check-advice-cases.mjs';
 

@@ -1,7 +1,7 @@
 /** "Started" and "settled" describe what a client sees. */
 import { Cluster } from 'ioredis';
 import { expect, onTestFinished, test } from 'vitest';
-import { startCluster, startSentinel } from '../../src/embed/start.js';
+import { startCluster, startSentinel } from '../../src/package/start.js';
 import { expectListed } from './listed.js';
 
 async function start(options = {}) {

@@ -2,7 +2,7 @@
 import { Cluster as Client } from 'ioredis';
 import { createCluster } from 'redis';
 import { afterEach, expect, test } from 'vitest';
-import { startCluster } from '../../src/embed/start.js';
+import { startCluster } from '../../src/package/start.js';
 import type { Cluster, ClusterNode, ClusterOptions } from '../../src/embed/public.js';
 
 const open: { close(): unknown }[] = [];

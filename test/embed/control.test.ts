@@ -3,7 +3,7 @@ import type { Redis } from 'ioredis';
 import { expect, onTestFinished, test } from 'vitest';
 import { ACTIONS } from '../../src/embed/control/actions.js';
 import { usageOf } from '../../src/faults/words.js';
-import { startSentinel } from '../../src/embed/start.js';
+import { startSentinel } from '../../src/package/start.js';
 import { ioredis, startTestCluster, startTestServer } from './scenarios/helpers.js';
 
 const sextetOn = (client: Redis) => (line: string) => client.call('SEXTET', ...line.split(' '));

@@ -9,7 +9,7 @@ import { transformSync } from 'esbuild';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { readApi, renderApi } from '../../scripts/api-docs.mjs';
 import type { ClusterOptions, ServerOptions } from '../../src/embed/public.js';
-import * as embed from '../../src/embed/start.js';
+import * as embed from '../../src/package/start.js';
 
 const AsyncFunction = (async () => {}).constructor as new (...args: string[]) => (...args: unknown[]) => Promise<void>;
 

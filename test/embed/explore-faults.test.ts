@@ -7,7 +7,7 @@ import { Cluster, Redis, type RedisOptions } from 'ioredis';
 import { createCluster } from 'redis';
 import { afterEach, describe, expect, test, vi } from 'vitest';
 import type * as api from '../../src/embed/public.js';
-import { explore, startCluster, startServer } from '../../src/embed/start.js';
+import { explore, startCluster, startServer } from '../../src/package/start.js';
 import { captureReports } from './explore-output.js';
 
 captureReports();

@@ -1,7 +1,7 @@
 /** The option `leaks` of explore(). The part `leaks` tries it on published packages. */
 import { Cluster, Redis } from 'ioredis';
 import { expect, onTestFinished, test } from 'vitest';
-import { explore, startCluster, startServer } from '../../src/embed/start.js';
+import { explore, startCluster, startServer } from '../../src/package/start.js';
 import { captureReports } from './explore-output.js';
 
 captureReports();

@@ -1,5 +1,5 @@
 import { test } from 'vitest';
-import * as sextet from '../../src/embed/start.js';
+import * as sextet from '../../src/package/start.js';
 import { casesOf, checkVerdict, ORACLE } from './explore-oracle.mjs';
 
 for (const each of ORACLE.filter(({ isSlow }) => !isSlow).flatMap(casesOf))

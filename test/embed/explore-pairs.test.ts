@@ -1,6 +1,6 @@
 import { randomUUID } from 'node:crypto';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { explorePairs } from '../../src/embed/start.js';
+import { explorePairs } from '../../src/package/start.js';
 import { errorOf, firstFailure, ioredis, newCluster, newServer, PATIENT } from './schedule/helpers.js';
 import { captureReports } from './explore-output.js';
 

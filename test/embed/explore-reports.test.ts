@@ -4,7 +4,7 @@ import { randomUUID } from 'node:crypto';
 import { Redis, type RedisOptions } from 'ioredis';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import type * as api from '../../src/embed/public.js';
-import { explore, startServer } from '../../src/embed/start.js';
+import { explore, startServer } from '../../src/package/start.js';
 import { captureReports } from './explore-output.js';
 
 captureReports();

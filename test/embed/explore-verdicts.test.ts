@@ -3,9 +3,9 @@ import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { Redis } from 'ioredis';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { parseRule, ruleFor } from '../../src/embed/explore/accept.js';
-import { withoutNewSnapshots } from '../../src/embed/explore/snapshot-use.js';
-import { explore } from '../../src/embed/start.js';
+import { parseRule, ruleFor } from '../../src/explore/accept.js';
+import { withoutNewSnapshots } from '../../src/explore/snapshot-use.js';
+import { explore } from '../../src/package/start.js';
 import { errorOf, firstFailure, ioredis, newServer, PATIENT } from './schedule/helpers.js';
 
 vi.setConfig({ testTimeout: 60_000 });

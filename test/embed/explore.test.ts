@@ -4,7 +4,7 @@ import { text } from 'node:stream/consumers';
 import { Cluster as RedisCluster, Redis, type RedisOptions } from 'ioredis';
 import { afterEach, describe, expect, test, vi } from 'vitest';
 import type * as api from '../../src/embed/public.js';
-import { explore, startCluster, startServer } from '../../src/embed/start.js';
+import { explore, startCluster, startServer } from '../../src/package/start.js';
 import { captureReports } from './explore-output.js';
 
 captureReports();

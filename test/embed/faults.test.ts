@@ -4,7 +4,7 @@ import { createConnection } from 'node:net';
 import { setImmediate as turn } from 'node:timers/promises';
 import { Redis } from 'ioredis';
 import { afterEach, expect, test } from 'vitest';
-import { startCluster, startServer } from '../../src/embed/start.js';
+import { startCluster, startServer } from '../../src/package/start.js';
 
 const open: { close(): unknown }[] = [];
 

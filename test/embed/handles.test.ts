@@ -1,7 +1,7 @@
 /** How the objects of the API print themselves, and commands for all primaries. */
 import { inspect } from 'node:util';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { startCluster, startSentinel, startServer } from '../../src/embed/start.js';
+import { startCluster, startSentinel, startServer } from '../../src/package/start.js';
 
 const password = 'hunter2';
 

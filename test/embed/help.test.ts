@@ -1,5 +1,5 @@
 import { expect, onTestFinished, test } from 'vitest';
-import { startCluster, startSentinel } from '../../src/embed/start.js';
+import { startCluster, startSentinel } from '../../src/package/start.js';
 
 test.each([
   ['redis-7.0', '    Prints this help.'],

@@ -2,7 +2,7 @@
 import { Socket } from 'node:net';
 import { Redis } from 'ioredis';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { startCluster, startServer } from '../../src/embed/start.js';
+import { startCluster, startServer } from '../../src/package/start.js';
 
 const DELAY_MS = 20;
 const STARTERS = {

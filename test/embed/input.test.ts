@@ -1,6 +1,6 @@
 import { runInNewContext } from 'node:vm';
 import { expect, test } from 'vitest';
-import { expiring, SextetError, sortedSet, startCluster, startServer, stream } from '../../src/embed/start.js';
+import { expiring, SextetError, sortedSet, startCluster, startServer, stream } from '../../src/package/start.js';
 import { startTestServer } from './scenarios/helpers.js';
 
 const failureOf = (call: () => unknown): Promise<SextetError> =>

@@ -1,7 +1,7 @@
 /** Inspecting an in-process cluster: keys(), on() and waitFor(). */
 import { expect, onTestFinished, test } from 'vitest';
 import type { Cluster, ClusterNode, ClusterOptions } from '../../src/embed/public.js';
-import { startCluster } from '../../src/embed/start.js';
+import { startCluster } from '../../src/package/start.js';
 
 async function start(options?: ClusterOptions): Promise<Cluster> {
   const cluster = await startCluster(options);

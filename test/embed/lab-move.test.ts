@@ -1,6 +1,6 @@
 /** The lab's live page changes a cluster with the code of `sextet rebalance`. */
 import { expect, onTestFinished, test } from 'vitest';
-import { Watch } from '../../src/tools/watch/watch.js';
+import { Watch } from '../../src/learn/live/watch.js';
 import { callOnce, Client } from '../support/client.mjs';
 import { anotherPrimary, startTestCluster } from './scenarios/helpers.js';
 

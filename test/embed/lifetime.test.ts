@@ -1,12 +1,12 @@
 /** Nothing of a server outlives `close()`, and no exception of its start is lost. */
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import type { Server } from '../../src/embed/public.js';
-import { startSentinel } from '../../src/embed/start.js';
+import { startSentinel } from '../../src/package/start.js';
 import { VirtualClock } from '../../src/embed/in-process/virtual-clock.js';
 import { EventLoopStats } from '../../src/node/admin/event-loop.js';
 import { isPortFree } from '../../src/server/net/port-probe.js';
 import { Tls } from '../../src/server/tls/tls.js';
-import { pause } from '../../src/tools/wait.js';
+import { pause } from '../../src/system/wait.js';
 import { ioredis, startTestCluster, startTestServer } from './scenarios/helpers.js';
 
 const killFor = (server: Server, ms: number) => ioredis(server).call('SEXTET', 'KILL', 'FOR', ms);

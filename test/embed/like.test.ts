@@ -1,7 +1,7 @@
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { findLike } from '../../src/node/config/like.js';
 import { settingsOf } from '../../src/embed/dev/settings.js';
-import { startCluster, startInMemory, startSentinel, startServer } from '../../src/embed/start.js';
+import { startCluster, startInMemory, startSentinel, startServer } from '../../src/package/start.js';
 import { parseCommandLine } from '../../src/node/config/command-line.js';
 import { realConfigEnv } from '../../src/server/config-env.js';
 

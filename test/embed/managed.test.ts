@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { Cluster, Redis } from 'ioredis';
 import { createCluster } from 'redis';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { explore, startCluster, startSentinel, startServer } from '../../src/embed/start.js';
+import { explore, startCluster, startSentinel, startServer } from '../../src/package/start.js';
 import { parseCommandLine } from '../../src/node/config/command-line.js';
 import { findLike } from '../../src/node/config/like.js';
 import { realConfigEnv } from '../../src/server/config-env.js';

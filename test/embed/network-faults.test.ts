@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { type AddressInfo, connect, createServer } from 'node:net';
 import { connect as connectTls } from 'node:tls';
 import { expect, onTestFinished, test } from 'vitest';
-import { startSentinel } from '../../src/embed/start.js';
+import { startSentinel } from '../../src/package/start.js';
 import { callOnce } from '../support/client.mjs';
 import { anotherPrimary, ioredis, startTestCluster, startTestServer } from './scenarios/helpers.js';
 

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
 import type { EmbeddedServer } from '../../src/embed/in-process/server.js';
-import { startCluster, startServer } from '../../src/embed/start.js';
+import { startCluster, startServer } from '../../src/package/start.js';
 import {
   anotherPrimary,
   ioredis,

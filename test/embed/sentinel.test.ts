@@ -2,7 +2,7 @@
 import { Redis } from 'ioredis';
 import { expect, onTestFinished, test } from 'vitest';
 import type { SentinelOptions } from '../../src/embed/public.js';
-import { startSentinel } from '../../src/embed/start.js';
+import { startSentinel } from '../../src/package/start.js';
 
 async function start(options: SentinelOptions = {}) {
   // On a manual clock, a stall of a busy machine cannot look like a failure.

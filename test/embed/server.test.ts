@@ -1,7 +1,7 @@
 /** In-process servers: the virtual clock, restarts and start-up errors. */
 import { Redis } from 'ioredis';
 import { afterEach, expect, test } from 'vitest';
-import { startServer } from '../../src/embed/start.js';
+import { startServer } from '../../src/package/start.js';
 import type { EmbeddedServer } from '../../src/embed/in-process/server.js';
 import { nextIteration } from '../../src/embed/in-process/virtual-clock.js';
 import type { Server, ServerOptions } from '../../src/embed/public.js';

@@ -5,12 +5,12 @@ import { isServiceHint } from '../../src/base/services/names.js';
 import { formatReport, rulesOf } from '../../src/embed/check/report.js';
 import type { EmbeddedServer } from '../../src/embed/in-process/server.js';
 import type { LogEntry } from '../../src/embed/public.js';
-import { startCluster, startServer } from '../../src/embed/start.js';
-import { contactAddress } from '../../src/tools/admin/survey.js';
-import { withDeployment } from '../../src/tools/net/deployment.js';
-import { runWithRedirects } from '../../src/tools/watch/commands.js';
-import { NodeConsole } from '../../src/tools/watch/console.js';
-import { Surveyor } from '../../src/tools/watch/surveyor.js';
+import { startCluster, startServer } from '../../src/package/start.js';
+import { contactAddress } from '../../src/admin/survey.js';
+import { withDeployment } from '../../src/client/deployment.js';
+import { runWithRedirects } from '../../src/learn/live/commands.js';
+import { NodeConsole } from '../../src/learn/live/console.js';
+import { Surveyor } from '../../src/learn/live/surveyor.js';
 
 const SERVERLESS = 'elasticache-serverless:9.1';
 

@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import { expect, onTestFinished, test } from 'vitest';
 import type { Cluster, Server } from '../../src/embed/public.js';
-import { expiring, sortedSet, startSentinel } from '../../src/embed/start.js';
+import { expiring, sortedSet, startSentinel } from '../../src/package/start.js';
 import { DIRECTIVES } from '../../src/node/config/table.js';
 import { anotherPrimary, fillUp, ioredis, startTestCluster, startTestServer } from './scenarios/helpers.js';
 

@@ -1,7 +1,7 @@
 import { afterEach, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { ioredis, startTestCluster, startTestServer } from './scenarios/helpers.js';
 import type { Cluster, SentinelDeployment, Server } from '../../src/embed/public.js';
-import { startSentinel } from '../../src/embed/start.js';
+import { startSentinel } from '../../src/package/start.js';
 
 afterEach(() => void vi.useRealTimers());
 

@@ -1,6 +1,6 @@
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { runWarmUp } from '../../src/embed/in-process/warm-up.js';
-import { startServer, withWarmUp } from '../../src/embed/start.js';
+import { startServer, withWarmUp } from '../../src/package/start.js';
 import { RealHost } from '../../src/server/real-host.js';
 
 test.each(['redis-7.0', 'valkey-9', 'redis-8'])('all commands of the warm-up succeed under %s', async (compat) => {

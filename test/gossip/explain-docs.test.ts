@@ -2,8 +2,8 @@
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { parseOptions } from '../../src/cli/command-line.js';
-import { runSim, simCommand } from '../../src/cli/sim.js';
-import { Terminal } from '../../src/cli/terminal.js';
+import { runSim, simCommand } from '../../src/cli/sim/sim.js';
+import { Terminal } from '../../src/terminal/terminal.js';
 import { FakeStream } from '../cli/fake-stream.js';
 
 /** `sextet sim` prints the time and the node before each line. */

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { CourseProgress } from '../../src/lab/page/story/course-progress.js';
+import { CourseProgress } from '../../src/learn/lab/page/story/course-progress.js';
 
 test('progress survives a reload, never falls, ignores unknown values and can be reset', () => {
   const items = new Map([['sextet-lab-lesson:tie', '<img>']]);

@@ -1,17 +1,17 @@
 /** Tests what the diagram derives from a run: colours, badges, walls, redirections, the headline and the event log. */
 import { describe, expect, test } from 'vitest';
-import { merged, sentenceOf } from '../../src/lab/page/inspect/sentence.js';
-import { badgesOf } from '../../src/lab/page/stage/badges.js';
-import { boxAt, overlap } from '../../src/lab/page/stage/boxes.js';
-import { cardLinesOf } from '../../src/lab/page/stage/client-text.js';
-import { clientsOf, pinsOf } from '../../src/lab/page/stage/clients.js';
-import { diagramOf } from '../../src/lab/page/stage/diagram.js';
-import { computeLayout } from '../../src/lab/page/stage/layout.js';
-import { orderOf, shardsOf } from '../../src/lab/page/stage/shards.js';
-import { firstWall, wallsOf } from '../../src/lab/page/stage/walls.js';
-import { split, THREE_PRIMARIES, type, visit } from '../../src/sim/lessons/helpers.js';
-import { Playback } from '../../src/sim/playback/playback.js';
-import type { Action, Snapshot } from '../../src/sim/playback/types.js';
+import { merged, sentenceOf } from '../../src/learn/lab/page/inspect/sentence.js';
+import { badgesOf } from '../../src/learn/lab/page/stage/badges.js';
+import { boxAt, overlap } from '../../src/learn/lab/page/stage/boxes.js';
+import { cardLinesOf } from '../../src/learn/lab/page/stage/client-text.js';
+import { clientsOf, pinsOf } from '../../src/learn/lab/page/stage/clients.js';
+import { diagramOf } from '../../src/learn/lab/page/stage/diagram.js';
+import { computeLayout } from '../../src/learn/lab/page/stage/layout.js';
+import { orderOf, shardsOf } from '../../src/learn/lab/page/stage/shards.js';
+import { firstWall, wallsOf } from '../../src/learn/lab/page/stage/walls.js';
+import { split, THREE_PRIMARIES, type, visit } from '../../src/learn/lessons/helpers.js';
+import { Playback } from '../../src/learn/playback/playback.js';
+import type { Action, Snapshot } from '../../src/learn/playback/types.js';
 
 function run(...actions: readonly Action[]): Playback {
   const steps = actions.map((action) => ({ atMs: 1, action }));

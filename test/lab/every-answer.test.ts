@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { LESSONS } from '../../src/sim/lessons/table.js';
+import { LESSONS } from '../../src/learn/lessons/table.js';
 import { LONG } from '../support/tries.js';
 import { tryEverything } from './try-everything.js';
 

@@ -1,13 +1,13 @@
 import { expect, test } from 'vitest';
-import { boxAt, overlap } from '../../src/lab/page/stage/boxes.js';
-import { clientsOf, visitorTitle } from '../../src/lab/page/stage/clients.js';
-import { diagramOf } from '../../src/lab/page/stage/diagram.js';
-import { between } from '../../src/lab/page/stage/layout.js';
-import { orderOf } from '../../src/lab/page/stage/shards.js';
-import { ADAPTERS } from '../../src/sim/exercises/adapters.js';
-import { grade } from '../../src/sim/exercises/grade.js';
-import { readLink } from '../../src/sim/playback/link.js';
-import { ScenarioRun } from '../../src/sim/playback/scenario-run.js';
+import { boxAt, overlap } from '../../src/learn/lab/page/stage/boxes.js';
+import { clientsOf, visitorTitle } from '../../src/learn/lab/page/stage/clients.js';
+import { diagramOf } from '../../src/learn/lab/page/stage/diagram.js';
+import { between } from '../../src/learn/lab/page/stage/layout.js';
+import { orderOf } from '../../src/learn/lab/page/stage/shards.js';
+import { ADAPTERS } from '../../src/learn/exercises/adapters.js';
+import { grade } from '../../src/learn/exercises/grade.js';
+import { readLink } from '../../src/learn/playback/link.js';
+import { ScenarioRun } from '../../src/learn/playback/scenario-run.js';
 import { open } from '../sim/exercises/replay.js';
 import { DESKTOP, LAPTOP, PHONE } from './lesson-steps.js';
 

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { NO_NETWORK_FAULTS, type NetworkFaults } from '../../src/faults/network.js';
-import { faultsIn } from '../../src/lab/page/controls/faults.js';
-import { linksOf } from '../../src/tools/watch/link-changes.js';
+import { faultsIn } from '../../src/learn/lab/page/controls/faults.js';
+import { linksOf } from '../../src/learn/live/link-changes.js';
 
 function labelsOf(faults: Partial<NetworkFaults>): string[] {
   const ways = linksOf({ ...NO_NETWORK_FAULTS, ...faults }, ['a', 'b', 'c', 'd']);

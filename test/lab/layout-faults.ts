@@ -1,8 +1,15 @@
 /** Finds what makes a diagram hard to read. */
-import { type Box, boxAt, isInside, type MeasureText, overlap, touchesRing } from '../../src/lab/page/stage/boxes.js';
-import type { Diagram } from '../../src/lab/page/stage/diagram.js';
-import { between } from '../../src/lab/page/stage/layout.js';
-import { packetsOf } from '../../src/lab/page/stage/packets.js';
+import {
+  type Box,
+  boxAt,
+  isInside,
+  type MeasureText,
+  overlap,
+  touchesRing,
+} from '../../src/learn/lab/page/stage/boxes.js';
+import type { Diagram } from '../../src/learn/lab/page/stage/diagram.js';
+import { between } from '../../src/learn/lab/page/stage/layout.js';
+import { packetsOf } from '../../src/learn/lab/page/stage/packets.js';
 
 /** The width of a highlighted node's outline, and half the width of a wall, in pixels. */
 const OUTLINE = 4;

@@ -1,9 +1,9 @@
 /** What the page does around an answer: rewinds, broken scenes and quick actions. */
 import { expect, test } from 'vitest';
-import { fixesOf } from '../../src/lab/page/controls/faults.js';
-import { narrationOf } from '../../src/lab/page/story/narration.js';
-import { kill, split, type, visit } from '../../src/sim/lessons/helpers.js';
-import type { Action } from '../../src/sim/playback/types.js';
+import { fixesOf } from '../../src/learn/lab/page/controls/faults.js';
+import { narrationOf } from '../../src/learn/lab/page/story/narration.js';
+import { kill, split, type, visit } from '../../src/learn/lessons/helpers.js';
+import type { Action } from '../../src/learn/playback/types.js';
 import { Learner } from './learner.js';
 
 const MOVE: Action = { kind: 'move', from: '7002', to: '7003', slots: [3216, 3216] };

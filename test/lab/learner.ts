@@ -1,13 +1,13 @@
 /** A student at the lab's page, without a browser: the page's own `Lab`, on a simulator in this thread. */
-import { Lab } from '../../src/lab/page/lab.js';
-import { askedAt } from '../../src/lab/page/story/progress.js';
-import { PlaybackHost } from '../../src/lab/playback-host.js';
-import { type CallResult, WorkerBackend } from '../../src/lab/worker-backend.js';
-import type { Lesson } from '../../src/sim/lessons/lesson.js';
-import { LESSONS } from '../../src/sim/lessons/table.js';
-import type { ScenarioRun } from '../../src/sim/playback/scenario-run.js';
-import { SERVICES } from '../../src/sim/playback/services/all.js';
-import type { Action, Mark } from '../../src/sim/playback/types.js';
+import { Lab } from '../../src/learn/lab/page/lab.js';
+import { askedAt } from '../../src/learn/lab/page/story/progress.js';
+import { PlaybackHost } from '../../src/learn/lab/playback-host.js';
+import { type CallResult, WorkerBackend } from '../../src/learn/lab/worker-backend.js';
+import type { Lesson } from '../../src/learn/lessons/lesson.js';
+import { LESSONS } from '../../src/learn/lessons/table.js';
+import type { ScenarioRun } from '../../src/learn/playback/scenario-run.js';
+import { SERVICES } from '../../src/learn/playback/services/all.js';
+import type { Action, Mark } from '../../src/learn/playback/types.js';
 
 const STEP_MS = 100;
 

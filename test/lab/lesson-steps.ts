@@ -1,9 +1,9 @@
 /** The steps of a lesson, and the room that the page gives their diagrams. */
-import type { Size } from '../../src/lab/page/stage/layout.js';
-import type { Lesson } from '../../src/sim/lessons/lesson.js';
-import { recordLesson } from '../../src/sim/playback/lesson-record.js';
-import { SERVICES } from '../../src/sim/playback/services/all.js';
-import type { LessonRecord } from '../../src/sim/playback/types.js';
+import type { Size } from '../../src/learn/lab/page/stage/layout.js';
+import type { Lesson } from '../../src/learn/lessons/lesson.js';
+import { recordLesson } from '../../src/learn/playback/lesson-record.js';
+import { SERVICES } from '../../src/learn/playback/services/all.js';
+import type { LessonRecord } from '../../src/learn/playback/types.js';
 
 interface Screen {
   readonly width: number;

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
-import { marksUntil, verdictsIn } from '../../src/lab/page/marks.js';
-import { clientsOf, pinsOf } from '../../src/lab/page/stage/clients.js';
-import { nextPause, progressAt } from '../../src/lab/page/story/progress.js';
-import { LESSONS } from '../../src/sim/lessons/table.js';
+import { marksUntil, verdictsIn } from '../../src/learn/lab/page/marks.js';
+import { clientsOf, pinsOf } from '../../src/learn/lab/page/stage/clients.js';
+import { nextPause, progressAt } from '../../src/learn/lab/page/story/progress.js';
+import { LESSONS } from '../../src/learn/lessons/table.js';
 
 const markAt = (atMs: number) => ({ atMs, kind: 'log', who: '7001', text: '' }) as const;
 

@@ -1,7 +1,7 @@
 /** What a student can do at a question. A gesture is one click, drag or command, which can be several actions. */
-import { faultsIn } from '../../src/lab/page/controls/faults.js';
-import { split, type, visit } from '../../src/sim/lessons/helpers.js';
-import type { Action, NodeSnapshot, Snapshot } from '../../src/sim/playback/types.js';
+import { faultsIn } from '../../src/learn/lab/page/controls/faults.js';
+import { split, type, visit } from '../../src/learn/lessons/helpers.js';
+import type { Action, NodeSnapshot, Snapshot } from '../../src/learn/playback/types.js';
 
 export type Gesture = readonly Action[];
 

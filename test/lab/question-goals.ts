@@ -2,8 +2,8 @@
  * A second opinion on a "Correct". These functions share nothing with the lessons' checks or the recording's snapshots:
  * they send commands to the simulated nodes, as a teacher with redis-cli would. They may change the run.
  */
-import type { ScenarioRun } from '../../src/sim/playback/scenario-run.js';
-import type { Action } from '../../src/sim/playback/types.js';
+import type { ScenarioRun } from '../../src/learn/playback/scenario-run.js';
+import type { Action } from '../../src/learn/playback/types.js';
 
 export class Teacher {
   constructor(

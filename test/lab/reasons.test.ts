@@ -5,7 +5,7 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import { readDeciders } from '../../scripts/rule-code.mjs';
-import { DECIDERS, RULES, type Rule } from '../../src/lab/rules/reasons.js';
+import { DECIDERS, RULES, type Rule } from '../../src/learn/lab/rules/reasons.js';
 
 const rows = Object.entries(RULES).flatMap(([subject, rules]) =>
   Object.entries(rules as Record<string, Rule>).map(([reason, rule]) => ({ subject, reason, rule })),

@@ -1,11 +1,11 @@
 /** Checks the picture of every scene at the moment at which playback pauses, on a desktop, a laptop and a phone. */
 import { describe, expect, test } from 'vitest';
-import { outcomeSubject, type Diagram, diagramOf } from '../../src/lab/page/stage/diagram.js';
-import { packetsOf } from '../../src/lab/page/stage/packets.js';
-import { recordOf } from '../../src/lab/page/stage/shard-records.js';
-import { askedAt, nextPause, progressAt } from '../../src/lab/page/story/progress.js';
-import type { Lesson } from '../../src/sim/lessons/lesson.js';
-import { LESSONS } from '../../src/sim/lessons/table.js';
+import { outcomeSubject, type Diagram, diagramOf } from '../../src/learn/lab/page/stage/diagram.js';
+import { packetsOf } from '../../src/learn/lab/page/stage/packets.js';
+import { recordOf } from '../../src/learn/lab/page/stage/shard-records.js';
+import { askedAt, nextPause, progressAt } from '../../src/learn/lab/page/story/progress.js';
+import type { Lesson } from '../../src/learn/lessons/lesson.js';
+import { LESSONS } from '../../src/learn/lessons/table.js';
 import { faultsOf } from './layout-faults.js';
 import { DESKTOP, LAPTOP, PHONE, stageSizesOf, stepsOf } from './lesson-steps.js';
 

@@ -3,9 +3,9 @@
  * and seeded pairs of gestures. The full-length run takes all of them, and any other run a sample.
  */
 import { deepStrictEqual } from 'node:assert';
-import { LESSONS } from '../../src/sim/lessons/table.js';
-import { actionText, linkOf } from '../../src/sim/playback/link.js';
-import type { Snapshot } from '../../src/sim/playback/types.js';
+import { LESSONS } from '../../src/learn/lessons/table.js';
+import { actionText, linkOf } from '../../src/learn/playback/link.js';
+import type { Snapshot } from '../../src/learn/playback/types.js';
 import { Random } from '../../src/sim/random.js';
 import { LONG, seeds } from '../support/tries.js';
 import { Learner } from './learner.js';

@@ -1,7 +1,7 @@
 /** Tests the worker RPC in one thread, passing messages through `structuredClone`. */
 import { expect, test } from 'vitest';
-import { PlaybackHost } from '../../src/lab/playback-host.js';
-import { type WorkerPort, type CallResult, WorkerBackend } from '../../src/lab/worker-backend.js';
+import { PlaybackHost } from '../../src/learn/lab/playback-host.js';
+import { type WorkerPort, type CallResult, WorkerBackend } from '../../src/learn/lab/worker-backend.js';
 
 const SCENARIO = { seed: 1, primaries: 0, replicasEach: 0, loners: 1, clients: 0, conf: [], lesson: null, steps: [] };
 

@@ -1,8 +1,8 @@
 /**
  * The configuration of the lint rules: allowed imports, pure layers, size limits and exemptions.
  *
- * A new directory needs a row in LAYERS, and a new package needs one in PACKAGE_IMPORTERS. An exception needs a row in
- * EXEMPT with its reason. An unused exemption fails the test.
+ * A new directory needs a row in SERVER_LAYERS or PRODUCTS, and a new package needs one in PACKAGE_IMPORTERS. An
+ * exception needs a row in EXEMPT with its reason. An unused exemption fails the test.
  */
 
 export interface Layer {
@@ -18,45 +18,68 @@ const layer = (isPure: boolean, isDataPlane: boolean, mayImport: string): Layer 
 });
 
 const ALL_BELOW_NODE =
-  'base resp slots client keyspace gossip persistence replication sentinel scripting commands modules acl';
+  'base resp slots parsers keyspace gossip persistence replication sentinel scripting commands modules acl';
+const SERVER = `${ALL_BELOW_NODE} node faults proxy server`;
+const ALL_BELOW_CLI = 'system client datafiles deploy copy admin terminal redis-cli embed explore learn package';
 
 // biome-ignore format: a table
-export const LAYERS: ReadonlyMap<string, Layer> = new Map([
+export const SERVER_LAYERS: ReadonlyMap<string, Layer> = new Map([
   //              pure    data   may import
   ['base',        layer(true,  true,  '')],
   ['resp',        layer(true,  true,  'base')],
   ['slots',       layer(true,  true,  'base')],
-  ['client',      layer(true,  false, 'base slots')],
-  ['copy',        layer(true,  false, 'base client')],
+  ['parsers',     layer(true,  false, 'base slots')],
   ['keyspace',    layer(true,  true,  'base resp slots')], // keys are looked up in place, in the request
   ['gossip',      layer(true,  false, 'base slots')],
   ['persistence', layer(true,  true,  'base resp slots keyspace')],
   ['replication', layer(true,  true,  'base resp keyspace persistence')],
-  ['sentinel',    layer(true,  false, 'base resp client')],
+  ['sentinel',    layer(true,  false, 'base resp parsers')],
   ['scripting',   layer(true,  true,  'base resp')],
   ['commands',    layer(true,  true,  'base resp slots keyspace gossip persistence replication scripting')],
-  ['modules',     layer(true,  true,  'base resp slots client keyspace persistence scripting commands')],
+  ['modules',     layer(true,  true,  'base resp slots parsers keyspace persistence scripting commands')],
   ['acl',         layer(true,  false, 'base resp commands')],
   ['node',        layer(true,  false, ALL_BELOW_NODE)],
   ['faults',      layer(true,  false, 'base resp commands node')],
-  ['proxy',       layer(true,  false, 'base resp slots client')],
+  ['proxy',       layer(true,  false, 'base resp slots parsers')],
   ['rest',        layer(true,  false, 'base')],
   ['sim',         layer(true,  false, `${ALL_BELOW_NODE} node proxy`)],
-  ['lab',         layer(false, false, 'sim')], // only sim/playback, sim/lessons and sim/exercises
   ['server',      layer(false, false, `${ALL_BELOW_NODE} node faults proxy rest`)],
-  ['deploy',      layer(false, false, 'base slots client node server')],
-  ['tools',       layer(false, false, `${ALL_BELOW_NODE} copy node faults sim server deploy`)],
-  ['embed',       layer(false, false, `${ALL_BELOW_NODE} node faults proxy server deploy tools`)],
-  ['cli',         layer(false, false, 'base client copy node faults proxy deploy tools sim server embed')],
 ]);
 
-/** Directories that may import only part of what their layer allows. */
+const product = (mayImport: string): Layer => layer(false, false, mayImport);
+
+// biome-ignore format: a table
+export const PRODUCTS: ReadonlyMap<string, Layer> = new Map([
+  ['system',    product('base server')],
+  ['client',    product('base resp slots parsers persistence server system')],
+  ['datafiles', product(`${SERVER} system`)],
+  ['deploy',    product(`${SERVER} system client datafiles`)],
+  ['copy',      product(`${SERVER} sim system client datafiles deploy`)],
+  ['admin',     product(`${SERVER} sim system client deploy copy`)],
+  ['terminal',  product('base parsers node server system client deploy')],
+  ['redis-cli', product('base resp slots parsers proxy server system client deploy copy admin terminal')],
+  ['embed',     product(`${SERVER} system client deploy admin`)],
+  ['explore',   product(`${SERVER} system deploy terminal embed`)],
+  ['learn',     product(`${SERVER} sim system client deploy admin terminal`)],
+  ['package',   product('base server embed explore')],
+  ['cli',       product(`base parsers faults proxy sim server ${ALL_BELOW_CLI}`)],
+]);
+
+/** A row may name only rows above it, so that no two directories depend on each other. */
+export const LAYERS: ReadonlyMap<string, Layer> = new Map([...SERVER_LAYERS, ...PRODUCTS]);
+
+/** The pure directories inside an impure layer. */
+export const PURE_PARTS = /^src\/(copy\/core|learn\/(playback|lessons|exercises))\//;
+
+/** Directories that may import only part of what their layer allows. The first row that matches applies. */
 export const RESTRICTED_IMPORTS: readonly { readonly from: string; readonly mayImport: RegExp }[] = [
+  { from: 'src/copy/core/', mayImport: /^src\/(base|parsers|copy\/core)\// },
   {
-    from: 'src/lab/page/',
+    from: 'src/learn/lab/page/',
     mayImport:
-      /^src\/(lab\/|sim\/(lessons\/|exercises\/(catalogue|link|types)\.js$|playback\/(types|link|routing)\.js$))/,
+      /^src\/learn\/(lab\/|lessons\/|exercises\/(catalogue|link|types)\.js$|playback\/(types|link|routing)\.js$)/,
   },
+  { from: 'src/learn/lab/', mayImport: /^src\/learn\/(lab|playback|lessons|exercises)\// },
 ];
 
 /** The client connection layer, which must load without a node or a keyspace. */
@@ -69,23 +92,23 @@ export const CONNECTION_LAYER = {
 export const PACKAGE_IMPORTERS: ReadonlyMap<string, string> = new Map([
   ['redis-parser', 'src/resp/reply-reader.ts'],
   ['commander', 'src/cli/command-line.ts'],
-  ['cross-spawn', 'src/cli/exec/'],
+  ['cross-spawn', 'src/terminal/'],
   ['pino', 'src/server/logger.ts'],
-  ['smol-toml', 'src/tools/toml.ts'],
+  ['smol-toml', 'src/system/toml.ts'],
   ['re2js', 'src/server/regex-engine.ts'],
   ['porter2', 'src/modules/search/text/languages.ts'],
   ['double-metaphone', 'src/modules/search/text/phonetics.ts'],
   ['denque', 'src/'], // a simple data structure, allowed everywhere
-  ['vitest', 'src/embed/'], // an optional peer dependency, for `sextet/vitest`
-  ['vite', 'src/embed/lib/vite.cts'], // an optional peer dependency, for `sextet/vite`
-  ['ioredis', 'src/embed/'], // an optional peer dependency, for `sextet/ioredis`
-  ['preact', 'src/lab/page/'],
-  ['preact/hooks', 'src/lab/page/'],
+  ['vitest', 'src/embed/public-'], // an optional peer dependency, for `sextet/vitest`
+  ['vite', 'src/package/lib/vite.cts'], // an optional peer dependency, for `sextet/vite`
+  ['ioredis', 'src/embed/public-'], // an optional peer dependency, for `sextet/ioredis`
+  ['preact', 'src/learn/lab/page/'],
+  ['preact/hooks', 'src/learn/lab/page/'],
   // These two files are downloaded when an exercise opens.
   ...['commands', 'lang-javascript', 'language', 'lint', 'state', 'view'].map(
-    (name) => [`@codemirror/${name}`, 'src/lab/page/exercise/code-'] as const,
+    (name) => [`@codemirror/${name}`, 'src/learn/lab/page/exercise/code-'] as const,
   ),
-  ['@lezer/highlight', 'src/lab/page/exercise/code-'],
+  ['@lezer/highlight', 'src/learn/lab/page/exercise/code-'],
 ]);
 
 /** The Node.js modules that a pure layer may import, because they have no side effects. */
@@ -116,18 +139,17 @@ const ROWS = 'a row is one line';
 const CHANGES = 'onlyAdminChangesClusters';
 
 export const EXEMPT: readonly Exemption[] = [
-  { rule: CHANGES, path: /^src\/tools\/up\/manager\.ts$/, reason: 'forms the cluster before it has clients' },
-  { rule: CHANGES, path: /^src\/tools\/running\/first-roles\.ts$/, reason: 'asks sentinels, not the nodes' },
-  { rule: CHANGES, path: /^src\/tools\/project\//, reason: "plays the peers of a student's node" },
+  { rule: CHANGES, path: /^src\/deploy\/up\/manager\.ts$/, reason: 'forms the cluster before it has clients' },
+  { rule: CHANGES, path: /^src\/learn\/course\//, reason: "plays the peers of a student's node" },
   {
     rule: CHANGES,
-    path: /^src\/embed\/(cluster\.ts|explore\/|sentinel\/)/,
+    path: /^src\/(embed\/cluster\.ts|embed\/sentinel\/|explore\/)/,
     reason: 'forms test clusters and injects faults',
   },
   { rule: CHANGES, path: /^src\/embed\/administration\.ts$/, reason: 'completes a removal that a node has missed' },
   {
     rule: CHANGES,
-    path: /^src\/cli\/client\/cluster\/members\.ts$/,
+    path: /^src\/redis-cli\/cluster\/members\.ts$/,
     reason: "has redis-cli's steps for an empty node",
   },
   { rule: 'shortLines', path: /^src\/(commands|modules)\/.+\/(rows|command-rows|docs)\.ts$/, reason: ROWS },

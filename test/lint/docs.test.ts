@@ -5,7 +5,7 @@ import { INDEX, listPages, readManual, slugify } from '../../scripts/manual.mjs'
 import { ALL_GROUPS } from '../../src/modules/builtin.js';
 import { DIRECTIVES } from '../../src/node/config/table.js';
 import { TestNode } from '../support/test-node.js';
-import { LAYERS } from './config.js';
+import { SERVER_LAYERS } from './config.js';
 import { readDirectory } from './source.js';
 
 const ROOT = new URL('../../', import.meta.url);
@@ -103,11 +103,11 @@ test('docs/README.md lists every other page once', () => {
 
 test('the layer table in ARCHITECTURE.md matches the import rules', () => {
   const documented = tableRows(read('docs/internals/ARCHITECTURE.md'))
-    .filter(([dir]) => LAYERS.has(dir ?? ''))
+    .filter(([dir]) => SERVER_LAYERS.has(dir ?? ''))
     .map(([dir, mayImport, pure]) => {
       return [dir, mayImport === '–' ? '' : mayImport?.split(', ').sort().join(' '), pure === 'yes'];
     });
-  const enforced = [...LAYERS].map(([dir, layer]) => [dir, [...layer.mayImport].sort().join(' '), layer.isPure]);
+  const enforced = [...SERVER_LAYERS].map(([dir, layer]) => [dir, [...layer.mayImport].sort().join(' '), layer.isPure]);
   expect(documented).toEqual(enforced);
 });
 

@@ -18,10 +18,10 @@ function forbiddenImports(files: readonly SourceFile[]): string[] {
 }
 
 test.each([
-  ['src/tools/a.ts', "import type { A } from '../modules/timeseries/storage/rules.js';", 1],
+  ['src/copy/a.ts', "import type { A } from '../modules/timeseries/storage/rules.js';", 1],
   ['src/node/a.ts', "export { a } from '../modules/search/module.js';", 1],
-  ['src/tools/a.ts', "import { a } from '../modules/timeseries/external.js';", 0],
-  ['src/tools/a.ts', "import { a } from '../modules/builtin.js';", 0],
+  ['src/copy/a.ts', "import { a } from '../modules/timeseries/external.js';", 0],
+  ['src/copy/a.ts', "import { a } from '../modules/builtin.js';", 0],
   ['src/sim/a.ts', "import { a } from '../modules/search/search.js';", 0],
 ])('in %s, %s has %i findings', (path, text, count) => {
   expect(forbiddenImports([readSource(path, text)])).toHaveLength(count);

@@ -12,6 +12,7 @@ import {
   LAYERS,
   LIMITS,
   PURE_BUILTINS,
+  PURE_PARTS,
   RESTRICTED_IMPORTS,
 } from './config.js';
 import { importsOf, lineOf, type SourceFile, type SyntaxNode } from './source.js';
@@ -25,6 +26,8 @@ export interface Finding {
 export type Rule = (files: readonly SourceFile[]) => Finding[];
 
 const layerOf = (path: string): string => path.split('/')[1] ?? '';
+
+const isInPureLayer = (path: string): boolean => LAYERS.get(layerOf(path))?.isPure !== false || PURE_PARTS.test(path);
 
 function eachFile(check: (file: SourceFile) => Finding[]): Rule {
   return (files) => files.flatMap(check);
@@ -43,7 +46,7 @@ function eachNode(check: (node: SyntaxNode, parent: SyntaxNode, file: SourceFile
 }
 
 export const knownLayer: Rule = eachFile(({ path }) =>
-  LAYERS.has(layerOf(path)) ? [] : [{ path, line: 1, message: 'this directory has no row in LAYERS' }],
+  LAYERS.has(layerOf(path)) ? [] : [{ path, line: 1, message: 'this directory has no row in test/lint/config.ts' }],
 );
 
 export const importsPointDown: Rule = eachFile((file) =>
@@ -59,14 +62,15 @@ function checkRelativeImport(path: string, from: string): string | null {
   if (!target.startsWith('src/')) return `'${from}' is outside of src`;
   const restriction = RESTRICTED_IMPORTS.find(({ from }) => path.startsWith(from));
   if (restriction && !restriction.mayImport.test(target)) return `${restriction.from} may not import ${target}`;
+  if (isInPureLayer(path) && !isInPureLayer(target)) return `pure code may not import ${target}`;
   const [here, there] = [layerOf(path), layerOf(target)];
   if (here === there || LAYERS.get(here)?.mayImport.includes(there)) return null;
   return `${here} may not import ${there}`;
 }
 
 function checkPackageImport(path: string, from: string): string | null {
-  const isPure = LAYERS.get(layerOf(path))?.isPure ?? true;
-  if (from.startsWith('node:')) return isPure && !PURE_BUILTINS.includes(from) ? `'${from}' in a pure layer` : null;
+  if (from.startsWith('node:'))
+    return isInPureLayer(path) && !PURE_BUILTINS.includes(from) ? `'${from}' in a pure layer` : null;
   const allowedPath = PACKAGE_IMPORTERS.get(from);
   if (allowedPath === undefined) return `package '${from}' has no row in PACKAGE_IMPORTERS`;
   return path.startsWith(allowedPath) ? null : `package '${from}' may only be imported in ${allowedPath}`;
@@ -116,7 +120,7 @@ function withoutExtension(path: string): string {
 }
 
 export const isPure: Rule = eachNode((node, parent, file) => {
-  if (!LAYERS.get(layerOf(file.path))?.isPure) return null;
+  if (!isInPureLayer(file.path)) return null;
   if (node.type === 'AwaitExpression' || node.async === true) return 'await in a pure layer';
   if (isCallOf(node, 'Date', 'new') && (node.arguments as unknown[]).length === 0) return 'new Date() reads the clock';
   if (node.type === 'MemberExpression') return IMPURE_CALLS.has(memberName(node)) ? memberName(node) : null;
@@ -230,10 +234,10 @@ export const coreNamesNoModule: Rule = eachNode((node, _parent, file) => {
 const CHANGING_WORDS =
   /^(MIGRATE|MIGRATESLOTS|SETSLOT|(ADD|DEL)SLOTS(RANGE)?|BUMPEPOCH|MEET|FORGET|REPLICATE|FAILOVER)$/;
 
-/** Only src/tools/admin holds the lease, checks first, and covers every database. */
+/** Only src/admin holds the lease, checks first, and covers every database. */
 export const onlyAdminChangesClusters: Rule = eachNode((node, _parent, { path }) => {
-  if (!/^src\/(tools|cli|embed)\//.test(path) || /^src\/tools\/admin\/|\/simulation\//.test(path)) return null;
+  if (isInPureLayer(path) || /^src\/(server|admin|learn\/lab)\/|\/simulation\//.test(path)) return null;
   if (node.type !== 'Literal' || typeof node.value !== 'string') return null;
   const isChange = CHANGING_WORDS.test(node.value) || node.value.endsWith('/slots/slot-migration.js');
-  return isChange ? `uses ${node.value} instead of an operation of src/tools/admin` : null;
+  return isChange ? `uses ${node.value} instead of an operation of src/admin` : null;
 });

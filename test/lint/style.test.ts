@@ -17,7 +17,7 @@ describe('the lint rules', () => {
     ["a module's setting",       rules.coreNamesNoModule, 'src/node/a.ts',    'const size = config.cfInitialSize;'],
     ["a module's file",          rules.coreNamesNoModule, 'src/node/a.ts',    "import { s } from '../modules/search/s.js';"],
     ['an upward type import',    rules.importsPointDown, 'src/gossip/a.ts',   "import type { N } from '../resp/n.js';"],
-    ['a restricted import',      rules.importsPointDown, 'src/lab/page/a.tsx', "import { w } from '../../sim/w.js';"],
+    ['a restricted import',      rules.importsPointDown, 'src/learn/lab/a.ts', "import { w } from '../../sim/w.js';"],
     ['a missing extension',      rules.importsPointDown, 'src/node/a.ts',     "import { n } from '../base/n';"],
     ['node: in a pure layer',    rules.importsPointDown, 'src/node/a.ts',     "import { open } from 'node:fs';"],
     ['a misplaced package',      rules.importsPointDown, 'src/server/a.ts',   "import { pino } from 'pino';"],
@@ -39,7 +39,7 @@ describe('the lint rules', () => {
     ['a long function',          rules.shortFunctions,   'src/base/a.ts',     `function f() {${'\n'.repeat(70)}}`],
     ['a switch without default', rules.exhaustiveSwitches,    'src/base/a.ts',     'function f() { switch (x) {} }'],
     ['a long line',              rules.shortLines,       'src/base/a.ts',     `// ${'x'.repeat(118)}`],
-    ['a second slot mover',      rules.onlyAdminChangesClusters, 'src/tools/a.ts', "call('CLUSTER', 'SETSLOT', 1);"],
+    ['a second slot mover',      rules.onlyAdminChangesClusters, 'src/cli/a.ts', "call('CLUSTER', 'SETSLOT', 1);"],
     ['a to-do comment',          rules.noUnfinishedWork,  'src/base/a.ts',     `// ${'TO' + 'DO'}: later`],
   ])('report %s', (_, rule, path, text) => expect(rule([readSource(path, text)])).toHaveLength(1));
 
@@ -74,7 +74,7 @@ const tools = [
   ...readDirectory('bench', '.mjs', '.ts'),
   ...readDirectory('project', '.mjs'),
   ...readDirectory('scripts', '.mjs', '.ts'),
-  ...readDirectory('src/embed/lib', '.cts', '.mts'),
+  ...readDirectory('src/package/lib', '.cts', '.mts'),
 ];
 
 const ALL = Object.entries(rules);

@@ -1,5 +1,5 @@
 /** Directed runs for the mutations that random faults seldom expose. They use the simulator's invariants. */
-import { reportOn, runSimulation } from '../../src/cli/seeds/simulations.js';
+import { reportOn, runSimulation } from '../../src/cli/sim/simulations.js';
 import { AtomicMigrator } from '../../src/sim/clients/atomic-migrator.js';
 import { Clients } from '../../src/sim/durable/clients.js';
 import { KeyHistory } from '../../src/sim/durable/history.js';

@@ -24,7 +24,7 @@ const SEEDS = 1000;
 const LIMIT_MS = 40 * 60_000;
 
 const ENTRY = `
-  export { runSimulation } from './src/cli/seeds/simulations.ts';
+  export { runSimulation } from './src/cli/sim/simulations.ts';
   export { KNOWN_BUGS, playScenario } from './src/sim/scenarios/table.ts';
 `;
 

@@ -11,7 +11,7 @@ import { chosenRows, proveRows } from './exchange.mjs';
  * of simulation take turns, seed by seed.
  */
 export const entryFor = (kinds, features) => `
-  import { reportOn, runSimulation } from './src/cli/seeds/simulations.ts';
+  import { reportOn, runSimulation } from './src/cli/sim/simulations.ts';
   const [kinds, features] = [${JSON.stringify([kinds].flat())}, ${JSON.stringify(features)}];
   export const run = ({ seed }) => runSimulation(kinds[seed % kinds.length], { seed, features });
   export const report = (seed) => reportOn(seed, { kind: kinds[seed % kinds.length], features }, 'shrunk');

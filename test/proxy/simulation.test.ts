@@ -1,7 +1,7 @@
 /** A few seeds of `sextet sim --proxy`. */
 import { expect, test } from 'vitest';
 import { PROFILE_NAMES } from '../../src/base/profiles.js';
-import { runSimulation } from '../../src/cli/seeds/simulations.js';
+import { runSimulation } from '../../src/cli/sim/simulations.js';
 import { seeds } from '../support/tries.js';
 
 test.each(seeds(30, 3))('seed %i keeps the invariants of the proxy', async (seed) => {

@@ -4,7 +4,7 @@ import { connect } from 'node:net';
 import { text as readText } from 'node:stream/consumers';
 import { inspect } from 'node:util';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
-import { environmentOf, startCluster, startServer } from '../../src/embed/start.js';
+import { environmentOf, startCluster, startServer } from '../../src/package/start.js';
 import { Exchange } from '../../src/rest/exchange.js';
 import { nodeBackend } from '../../src/server/rest/node-backend.js';
 import { openRestPort } from '../../src/server/rest/rest-port.js';

@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest';
 import { Random } from '../../src/sim/random.js';
 import { DOWN_AFTER_MS } from '../../src/sim/sentinel/deployment.js';
 import { CONFIG_FILE } from '../../src/sim/sentinel/machines.js';
-import { runSimulation } from '../../src/cli/seeds/simulations.js';
+import { runSimulation } from '../../src/cli/sim/simulations.js';
 import { handOverUnderWrites } from '../../src/sim/sentinel/run.js';
 import type { Machine } from '../../src/sim/simulation/machine.js';
 import { seeds } from '../support/tries.js';

@@ -1,7 +1,7 @@
 /** A seed fully determines a run, with or without tracing. */
 import { expect, test } from 'vitest';
-import { runSimulation, SIMULATIONS } from '../../src/cli/seeds/simulations.js';
-import { FEATURES } from '../../src/cli/sim.js';
+import { runSimulation, SIMULATIONS } from '../../src/cli/sim/simulations.js';
+import { FEATURES } from '../../src/cli/sim/sim.js';
 import { USUAL } from '../../src/sim/setting.js';
 import { seeds } from '../support/tries.js';
 

@@ -1,6 +1,6 @@
 /** Shrinking, on a simulation whose failure has a known cause. */
 import { expect, test } from 'vitest';
-import { finish } from '../../src/cli/seeds/simulations.js';
+import { finish } from '../../src/cli/sim/simulations.js';
 import { Random } from '../../src/sim/random.js';
 import { runSeed } from '../../src/sim/seeded/runner.js';
 import { shrink } from '../../src/sim/seeded/shrink.js';

@@ -2,7 +2,7 @@
 import { afterEach, expect, test, vi } from 'vitest';
 import { ApplyGuard } from '../../src/node/replication/apply-guard.js';
 import type { Fault } from '../../src/sim/faults/fault.js';
-import { runSimulation } from '../../src/cli/seeds/simulations.js';
+import { runSimulation } from '../../src/cli/sim/simulations.js';
 import { USUAL } from '../../src/sim/setting.js';
 
 const faults: Fault[] = [

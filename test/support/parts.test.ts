@@ -182,7 +182,7 @@ test('shards have similar durations and contain each unit once, also a unit with
 describe('affectedTests()', () => {
   const PROJECT = {
     'src/a.ts': '',
-    'src/embed/start.ts': "import { a } from '../a.js';",
+    'src/package/start.ts': "import { a } from '../a.js';",
     'test/direct.test.ts': "import { a } from '../src/a.js';",
     'test/types.test.ts': "import type { A } from '../src/a.js';",
     'test/reader.test.ts': "read('golden/' + name);",

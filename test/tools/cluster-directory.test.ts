@@ -6,8 +6,8 @@ import { existsSync, mkdtempSync, readFileSync, realpathSync, renameSync, rmSync
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { ClusterDirectory } from '../../src/tools/up/cluster-directory.js';
-import { UserError } from '../../src/tools/user-error.js';
+import { ClusterDirectory } from '../../src/deploy/directory/cluster-directory.js';
+import { UserError } from '../../src/system/user-error.js';
 
 const TWO = {
   replicas: 0,

@@ -3,9 +3,9 @@ import { once } from 'node:events';
 import { createServer } from 'node:net';
 import { afterEach, expect, onTestFinished, test } from 'vitest';
 import { OWN_CONNECTION_MARK } from '../../src/base/services/own-connection.js';
-import { Connection } from '../../src/tools/net/connection.js';
+import { Connection } from '../../src/client/connection.js';
 import { ReplyError } from '../../src/resp/reply-reader.js';
-import { ReplyDecoder } from '../../src/tools/net/reply-decoder.js';
+import { ReplyDecoder } from '../../src/client/reply-decoder.js';
 import { closeServers, serve } from './mock-server.js';
 
 afterEach(closeServers);

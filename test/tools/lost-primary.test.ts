@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { ClusterDirectory } from '../../src/tools/up/cluster-directory.js';
+import { ClusterDirectory } from '../../src/deploy/directory/cluster-directory.js';
 import { valueIn } from '../../src/deploy/redis-conf.js';
 
 const descriptionAt = (port: number) => ({

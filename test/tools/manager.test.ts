@@ -2,8 +2,8 @@
 import { once } from 'node:events';
 import { createServer } from 'node:net';
 import { expect, test } from 'vitest';
-import { tlsOf } from '../../src/tools/tls/secure.js';
-import { formCluster, type ManagedNode } from '../../src/tools/up/manager.js';
+import { tlsOf } from '../../src/client/tls.js';
+import { formCluster, type ManagedNode } from '../../src/deploy/up/manager.js';
 
 const A = 'a'.repeat(40);
 const B = 'b'.repeat(40);

@@ -1,9 +1,9 @@
 /** The truth table of what `sextet up` does to the membership of a cluster that has been formed. */
 import { expect, test } from 'vitest';
-import { formatRanges } from '../../src/tools/plan.js';
-import { parseView } from '../../src/tools/topology.js';
-import { gapsOf, membershipOf, replacedNodes } from '../../src/tools/up/membership.js';
-import { remainingSteps } from '../../src/tools/up/remaining.js';
+import { formatRanges } from '../../src/parsers/plan.js';
+import { parseView } from '../../src/parsers/topology.js';
+import { gapsOf, membershipOf, replacedNodes } from '../../src/deploy/up/membership.js';
+import { remainingSteps } from '../../src/deploy/up/remaining.js';
 
 const PORTS: Record<string, number> = { a: 7000, b: 7001, c: 7002, n: 7001, x: 7100 };
 const SLOTS: Record<string, string> = { 1: '0-99', 2: '100-16383' };

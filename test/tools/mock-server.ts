@@ -1,7 +1,7 @@
 /** A minimal in-process TCP server for tests. */
 import { once } from 'node:events';
 import { createServer, type Server } from 'node:net';
-import type { Address } from '../../src/client/address.js';
+import type { Address } from '../../src/parsers/address.js';
 
 const servers = new Set<Server>();
 

@@ -2,8 +2,8 @@
 import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { expect, test } from 'vitest';
-import { RdbFile } from '../../src/tools/rdb/rdb-file.js';
-import { blockBytes } from '../../src/tools/rdb/jemalloc.js';
+import { RdbFile } from '../../src/datafiles/rdb-file.js';
+import { blockBytes } from '../../src/datafiles/jemalloc.js';
 
 const golden = (name: string): URL => new URL(`../golden/rdb/${name}`, import.meta.url);
 

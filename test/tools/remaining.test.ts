@@ -3,9 +3,9 @@
  * nodes.
  */
 import { describe, expect, test } from 'vitest';
-import { describeRemaining, isDone, type Remaining, remainingSteps } from '../../src/tools/up/remaining.js';
-import { formatRanges } from '../../src/tools/plan.js';
-import { parseView, type View } from '../../src/tools/topology.js';
+import { describeRemaining, isDone, type Remaining, remainingSteps } from '../../src/deploy/up/remaining.js';
+import { formatRanges } from '../../src/parsers/plan.js';
+import { parseView, type View } from '../../src/parsers/topology.js';
 
 const SIX = { nodes: 6, replicas: 1 };
 const PORTS = [7000, 7001, 7002, 7003, 7004, 7005];

@@ -1,7 +1,7 @@
 /** A pause of the tool's own process must not count against a server. Blocking the thread looks like SIGSTOP. */
 import { afterEach, expect, test } from 'vitest';
-import { Connection } from '../../src/tools/net/connection.js';
-import { until, within } from '../../src/tools/wait.js';
+import { Connection } from '../../src/client/connection.js';
+import { until, within } from '../../src/system/wait.js';
 import { closeServers, serve } from './mock-server.js';
 
 afterEach(closeServers);

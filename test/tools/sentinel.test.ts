@@ -1,7 +1,7 @@
 /** The doctor's checks for sentinels: one healthy deployment, and the effect of each single change. */
 import { expect, test } from 'vitest';
-import { diagnoseSentinels } from '../../src/tools/sentinel/diagnose.js';
-import type { SentinelReport } from '../../src/tools/sentinel/inspect.js';
+import { diagnoseSentinels } from '../../src/admin/doctor/sentinels.js';
+import type { SentinelReport } from '../../src/deploy/running/sentinel-views.js';
 
 type Fields = Record<string, string>;
 interface Change {

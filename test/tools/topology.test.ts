@@ -1,13 +1,13 @@
 /** Tests parsing and merging CLUSTER NODES output in the format of Redis 7.0.15. */
 import { expect, test } from 'vitest';
-import { formatRanges } from '../../src/tools/plan.js';
+import { formatRanges } from '../../src/parsers/plan.js';
 import {
   describeDispute,
   describeUnservedSlots,
   mergeViews,
   parseView,
   uncoveredSlots,
-} from '../../src/tools/topology.js';
+} from '../../src/parsers/topology.js';
 
 const A = 'a'.repeat(40);
 const B = 'b'.repeat(40);

@@ -3,9 +3,14 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { ClusterDirectory } from '../../src/tools/up/cluster-directory.js';
+import { ClusterDirectory } from '../../src/deploy/directory/cluster-directory.js';
 import { inQuotes, NO_MODULES, parseSetting, type Setting, valuesIn } from '../../src/deploy/redis-conf.js';
-import { editedDirectives, readUserConf, resolvedSettings, userSettingsOf } from '../../src/tools/up/user-settings.js';
+import {
+  editedDirectives,
+  readUserConf,
+  resolvedSettings,
+  userSettingsOf,
+} from '../../src/deploy/directory/user-settings.js';
 
 const NODE = { name: 'node-1', port: 7000 };
 let temp = '';

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { NO_NETWORK_FAULTS } from '../../src/faults/network.js';
-import { type LinkChange, linksOf, withChanges } from '../../src/tools/watch/link-changes.js';
+import { type LinkChange, linksOf, withChanges } from '../../src/learn/live/link-changes.js';
 
 const NAMES = ['a', 'b', 'c', 'd', 'e'];
 

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { DIRECTIVES } from '../../src/node/config/table.js';
-import { CliParser, formatReply } from '../../src/sim/playback/actions/cli-reader.js';
-import { redactLine, redactMessage, redactReply, withoutPassword } from '../../src/tools/watch/secrets.js';
+import { CliParser, formatReply } from '../../src/learn/playback/actions/cli-reader.js';
+import { redactLine, redactMessage, redactReply, withoutPassword } from '../../src/learn/live/secrets.js';
 
 const visible = (text: string): string => text.replaceAll('(redacted)', '▪');
 

@@ -1,10 +1,10 @@
 /** What the live view concludes from successive readings of a cluster, including those that real nodes rarely give. */
 import { afterEach, describe, expect, onTestFinished, test } from 'vitest';
-import { EventTeller } from '../../src/tools/watch/events.js';
-import { namesFor } from '../../src/tools/watch/names.js';
-import { Reporter } from '../../src/tools/watch/report.js';
-import { SlotTracker } from '../../src/tools/watch/slot-tracker.js';
-import { Surveyor } from '../../src/tools/watch/surveyor.js';
+import { EventTeller } from '../../src/learn/live/events.js';
+import { namesFor } from '../../src/learn/live/names.js';
+import { Reporter } from '../../src/learn/live/report.js';
+import { SlotTracker } from '../../src/learn/live/slot-tracker.js';
+import { Surveyor } from '../../src/learn/live/surveyor.js';
 import { closeServers, serve } from './mock-server.js';
 
 afterEach(closeServers);

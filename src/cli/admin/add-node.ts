@@ -1,26 +1,32 @@
 /** `sextet add-node`: starts another node in the local cluster, or joins a running server to another cluster. */
 import { serverCommand } from '../../deploy/spawn.js';
-import { formatAddress } from '../../client/address.js';
-import { addNode } from '../../tools/admin/changes.js';
-import { checkDefinitions } from '../../tools/admin/definitions.js';
-import { choosePrimary, type Role } from '../../tools/admin/join.js';
-import { addMember, startStopped, withMembersLocked } from '../../tools/admin/local-members.js';
-import { primariesOf } from '../../tools/admin/operations.js';
-import { exclusively, type Operator } from '../../tools/admin/operator.js';
-import { isReachable, type LocalTarget, type ReachableNode, type Survey } from '../../tools/admin/survey.js';
-import type { Endpoint } from '../../tools/net/access.js';
-import { SLOT_COUNT } from '../../tools/plan.js';
-import type { Member } from '../../tools/up/cluster-directory.js';
-import { firstFew, UserError } from '../../tools/user-error.js';
-import { currentShell, formatCommand } from '../cluster/shell-command.js';
-import { NO_COLOR_OPTION } from '../common-options.js';
-import { namedServer, parseServer, SERVER_OPTIONS } from '../endpoints.js';
+import { formatAddress } from '../../parsers/address.js';
+import { addNode } from '../../admin/changes.js';
+import { checkDefinitions } from '../../admin/definitions.js';
+import { choosePrimary, type Role } from '../../admin/join.js';
+import { addMember, startStopped, withMembersLocked } from '../../admin/local/local-members.js';
+import { primariesOf } from '../../admin/operations.js';
+import { exclusively, type Operator } from '../../admin/operator.js';
+import { isReachable, type LocalTarget, type ReachableNode, type Survey } from '../../admin/survey.js';
+import type { Endpoint } from '../../client/access.js';
+import { SLOT_COUNT } from '../../parsers/plan.js';
+import type { Member } from '../../deploy/directory/cluster-directory.js';
+import { firstFew, UserError } from '../../system/user-error.js';
+import { currentShell, formatCommand } from '../up/shell-command.js';
+import { NO_COLOR_OPTION } from '../../terminal/common-options.js';
+import { namedServer, parseServer, SERVER_OPTIONS } from '../../terminal/endpoints.js';
 import { endpointOf, meansExec, refuseDevelopment, withKnownSettings } from '../servers.js';
-import { flagOption, type ParsedOptions, type Subcommand, stringOption, UsageError } from '../subcommand.js';
-import type { Terminal } from '../terminal.js';
+import {
+  flagOption,
+  type ParsedOptions,
+  type Subcommand,
+  stringOption,
+  UsageError,
+} from '../../terminal/subcommand.js';
+import type { Terminal } from '../../terminal/terminal.js';
 import { withOperator } from './operator.js';
 import { atMostOneAddress, CLUSTER_OPTION, targetOf } from './target.js';
-import { addressOfMember } from '../../tools/up/moved-nodes.js';
+import { addressOfMember } from '../../deploy/directory/moved-nodes.js';
 
 const OPTIONS = {
   replica: flagOption('--replica', 'add a replica to the primary that has the fewest'),

@@ -1,16 +1,16 @@
 /** `sextet failover`: promotes a replica, in a cluster or between standalone servers. */
-import { formatAddress } from '../../client/address.js';
-import { fieldOf } from '../../client/info.js';
-import { promote } from '../../tools/admin/changes.js';
-import { isReachable } from '../../tools/admin/survey.js';
-import { formatRanges, rangesOf } from '../../tools/plan.js';
-import { PRIMARY_NAME, sentinelsOf } from '../../tools/sentinel/local.js';
-import { repointStopped } from '../../tools/up/standalone.js';
-import { nameOf } from '../cluster/cluster-table.js';
-import { NO_COLOR_OPTION } from '../common-options.js';
-import { SERVER_OPTIONS } from '../endpoints.js';
-import { flagOption, type ParsedOptions, type Subcommand } from '../subcommand.js';
-import type { Terminal } from '../terminal.js';
+import { formatAddress } from '../../parsers/address.js';
+import { fieldOf } from '../../parsers/info.js';
+import { promote } from '../../admin/changes.js';
+import { isReachable } from '../../admin/survey.js';
+import { formatRanges, rangesOf } from '../../parsers/plan.js';
+import { PRIMARY_NAME, sentinelsOf } from '../../deploy/up/sentinels.js';
+import { repointStopped } from '../../deploy/up/standalone.js';
+import { nameOf } from '../up/cluster-table.js';
+import { NO_COLOR_OPTION } from '../../terminal/common-options.js';
+import { SERVER_OPTIONS } from '../../terminal/endpoints.js';
+import { flagOption, type ParsedOptions, type Subcommand } from '../../terminal/subcommand.js';
+import type { Terminal } from '../../terminal/terminal.js';
 import { withOperator } from './operator.js';
 import { CLUSTER_OPTION, exactlyOneNode, managedBySentinels, refuseStopped, targetOfNode } from './target.js';
 

@@ -1,23 +1,29 @@
 /** `sextet logs`: prints the logs of several nodes as one, ordered by time. */
 import { statSync } from 'node:fs';
 import { resolve } from 'node:path';
-import { formatAddress, isLoopback } from '../../client/address.js';
+import { formatAddress, isLoopback } from '../../parsers/address.js';
 import { FILES } from '../../embed/dev/directory.js';
-import { LogFile, type LogLine } from '../../tools/admin/log-file.js';
-import { send } from '../../tools/admin/operations.js';
-import { openServer } from '../../tools/admin/survey.js';
-import { ClusterDirectory, type Member } from '../../tools/up/cluster-directory.js';
-import type { Endpoint } from '../../tools/net/access.js';
+import { LogFile, type LogLine } from '../../admin/local/log-file.js';
+import { send } from '../../admin/operations.js';
+import { openServer } from '../../admin/survey.js';
+import { ClusterDirectory, type Member } from '../../deploy/directory/cluster-directory.js';
+import type { Endpoint } from '../../client/access.js';
 import { valueIn } from '../../deploy/redis-conf.js';
-import { UserError } from '../../tools/user-error.js';
-import { pause } from '../../tools/wait.js';
-import { catchStopSignals } from '../cluster/stop-request.js';
-import { NO_COLOR_OPTION } from '../common-options.js';
-import { namedServers, SERVER_OPTIONS, type Server } from '../endpoints.js';
+import { UserError } from '../../system/user-error.js';
+import { pause } from '../../system/wait.js';
+import { catchStopSignals } from '../../terminal/stop-request.js';
+import { NO_COLOR_OPTION } from '../../terminal/common-options.js';
+import { namedServers, SERVER_OPTIONS, type Server } from '../../terminal/endpoints.js';
 import { deploymentsOf } from '../deployment/selection.js';
 import { developmentOf, meansExec } from '../servers.js';
-import { flagOption, integerOption, type ParsedOptions, type Subcommand, withDefault } from '../subcommand.js';
-import type { Terminal } from '../terminal.js';
+import {
+  flagOption,
+  integerOption,
+  type ParsedOptions,
+  type Subcommand,
+  withDefault,
+} from '../../terminal/subcommand.js';
+import type { Terminal } from '../../terminal/terminal.js';
 import { targetOf } from './target.js';
 
 const OPTIONS = {

@@ -1,15 +1,15 @@
-/** Connects the operations of tools/admin/changes.ts with the terminal: the plan, a progress bar and Ctrl-C. */
+/** Connects the operations of admin/changes.ts with the terminal: the plan, a progress bar and Ctrl-C. */
 import { SERVICE_FIELD } from '../../base/services/own-connection.js';
-import { fieldOf } from '../../client/info.js';
+import { fieldOf } from '../../parsers/info.js';
 import { findLike } from '../../embed/like.js';
-import type { Operator } from '../../tools/admin/operator.js';
-import { isReachable, type Survey, type Target, withSurvey } from '../../tools/admin/survey.js';
-import { formatRanges, rangesOf } from '../../tools/plan.js';
-import { counted, UserError } from '../../tools/user-error.js';
-import { catchStopSignals } from '../cluster/stop-request.js';
+import type { Operator } from '../../admin/operator.js';
+import { isReachable, type Survey, type Target, withSurvey } from '../../admin/survey.js';
+import { formatRanges, rangesOf } from '../../parsers/plan.js';
+import { counted, UserError } from '../../system/user-error.js';
+import { catchStopSignals } from '../../terminal/stop-request.js';
 import { refusePartitioned } from '../fault/in-force.js';
-import { flagOption } from '../subcommand.js';
-import type { Terminal } from '../terminal.js';
+import { flagOption } from '../../terminal/subcommand.js';
+import type { Terminal } from '../../terminal/terminal.js';
 
 export const EVICTION_OPTION = flagOption('--allow-eviction', 'let a primary evict keys to make room for others');
 

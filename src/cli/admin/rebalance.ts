@@ -1,12 +1,12 @@
 /** `sextet rebalance`: spreads the slots evenly over the primaries of a running cluster. */
-import { rebalance } from '../../tools/admin/changes.js';
-import type { Weight } from '../../tools/admin/slot-rounds.js';
-import { counted } from '../../tools/user-error.js';
-import { NO_COLOR_OPTION } from '../common-options.js';
-import { namedServer, SERVER_OPTIONS } from '../endpoints.js';
+import { rebalance } from '../../admin/changes.js';
+import type { Weight } from '../../admin/slot-rounds.js';
+import { counted } from '../../system/user-error.js';
+import { NO_COLOR_OPTION } from '../../terminal/common-options.js';
+import { namedServer, SERVER_OPTIONS } from '../../terminal/endpoints.js';
 import { refuseDevelopment } from '../servers.js';
-import { flagOption, type ParsedOptions, type Subcommand, UsageError } from '../subcommand.js';
-import type { Terminal } from '../terminal.js';
+import { flagOption, type ParsedOptions, type Subcommand, UsageError } from '../../terminal/subcommand.js';
+import type { Terminal } from '../../terminal/terminal.js';
 import { EVICTION_OPTION, withOperator } from './operator.js';
 import { atMostOneAddress, refuseStopped, targetOf } from './target.js';
 

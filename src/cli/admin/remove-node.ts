@@ -1,24 +1,18 @@
 /** `sextet remove-node`: moves a node's slots and replicas to other primaries, and removes it from its cluster. */
-import { fieldOf, keyCountsOf, parseInfo } from '../../client/info.js';
-import { findLeaving, removeNode } from '../../tools/admin/changes.js';
-import { removeMember, withMembersLocked } from '../../tools/admin/local-members.js';
-import { Refusal } from '../../tools/admin/errors.js';
-import { exclusively, type Operator } from '../../tools/admin/operator.js';
-import {
-  isReachable,
-  type LocalTarget,
-  type Survey,
-  type SurveyedNode,
-  type Target,
-} from '../../tools/admin/survey.js';
-import { sentinelsOf, serversOf } from '../../tools/sentinel/local.js';
-import { NO_COLOR_OPTION } from '../common-options.js';
-import { SERVER_OPTIONS } from '../endpoints.js';
-import type { ParsedOptions, Subcommand } from '../subcommand.js';
-import type { Terminal } from '../terminal.js';
+import { fieldOf, keyCountsOf, parseInfo } from '../../parsers/info.js';
+import { findLeaving, removeNode } from '../../admin/changes.js';
+import { removeMember, withMembersLocked } from '../../admin/local/local-members.js';
+import { Refusal } from '../../admin/errors.js';
+import { exclusively, type Operator } from '../../admin/operator.js';
+import { isReachable, type LocalTarget, type Survey, type SurveyedNode, type Target } from '../../admin/survey.js';
+import { sentinelsOf, serversOf } from '../../deploy/up/sentinels.js';
+import { NO_COLOR_OPTION } from '../../terminal/common-options.js';
+import { SERVER_OPTIONS } from '../../terminal/endpoints.js';
+import type { ParsedOptions, Subcommand } from '../../terminal/subcommand.js';
+import type { Terminal } from '../../terminal/terminal.js';
 import { EVICTION_OPTION, withOperator } from './operator.js';
 import { CLUSTER_OPTION, exactlyOneNode, targetOfNode } from './target.js';
-import type { ClusterDescription } from '../../tools/up/cluster-directory.js';
+import type { ClusterDescription } from '../../deploy/directory/cluster-directory.js';
 
 const OPTIONS = {
   allowsEviction: EVICTION_OPTION,

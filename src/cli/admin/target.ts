@@ -1,11 +1,11 @@
 /** Finds the deployment for subcommands that treat a data directory differently from other servers. */
-import { formatAddress } from '../../client/address.js';
-import type { Target } from '../../tools/admin/survey.js';
-import type { Location } from '../../tools/net/deployment.js';
-import { entryOf } from '../../tools/net/entry.js';
+import { formatAddress } from '../../parsers/address.js';
+import type { Target } from '../../admin/survey.js';
+import type { Location } from '../../client/deployment.js';
+import { entryOf } from '../../admin/entry.js';
 import { LOCALHOST } from '../../deploy/ports.js';
-import { UserError } from '../../tools/user-error.js';
-import { currentShell, formatCommand } from '../cluster/shell-command.js';
+import { UserError } from '../../system/user-error.js';
+import { currentShell, formatCommand } from '../up/shell-command.js';
 import {
   CONNECTION_OPTIONS,
   isAddress,
@@ -14,7 +14,7 @@ import {
   parseServer,
   type Server,
   type ServerOptions,
-} from '../endpoints.js';
+} from '../../terminal/endpoints.js';
 import {
   directoryOf,
   endpointOf,
@@ -26,7 +26,7 @@ import {
   resolveServer,
   withKnownSettings,
 } from '../servers.js';
-import { GIVEN, stringOption, UsageError } from '../subcommand.js';
+import { GIVEN, stringOption, UsageError } from '../../terminal/subcommand.js';
 
 export const CLUSTER_OPTION = stringOption('--cluster <address>', 'any node of the cluster; the same as --url');
 

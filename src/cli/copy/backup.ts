@@ -1,12 +1,12 @@
 /** `sextet backup` and `sextet restore`. */
-import { backUp } from '../../tools/copy/backup.js';
-import { restore } from '../../tools/copy/copy.js';
-import { withDeployment } from '../../tools/net/deployment.js';
-import { counted } from '../../tools/user-error.js';
-import { formatBytes } from '../byte-size.js';
-import { NO_COLOR_OPTION } from '../common-options.js';
-import { isAddress, requirePath, CLIENT_OPTIONS } from '../endpoints.js';
-import { type Subcommand, UsageError } from '../subcommand.js';
+import { backUp } from '../../copy/backup.js';
+import { restore } from '../../copy/copy.js';
+import { withDeployment } from '../../client/deployment.js';
+import { counted } from '../../system/user-error.js';
+import { formatBytes } from '../../terminal/byte-size.js';
+import { NO_COLOR_OPTION } from '../../terminal/common-options.js';
+import { isAddress, requirePath, CLIENT_OPTIONS } from '../../terminal/endpoints.js';
+import { type Subcommand, UsageError } from '../../terminal/subcommand.js';
 import { oneOrTwo, resolveLocation } from './locations.js';
 import { FILTER_OPTIONS, jobFrom, SCAN_OPTION, WRITE_OPTIONS } from './options.js';
 import { Meter, printPlan, printSummary } from './output.js';

@@ -1,13 +1,19 @@
 /** `sextet compare`: checks that two deployments have the same data. */
-import { Comparer } from '../../tools/copy/compare.js';
-import { totalKeys } from '../../tools/net/databases.js';
-import { withDeployment } from '../../tools/net/deployment.js';
-import { UserError } from '../../tools/user-error.js';
-import { NO_COLOR_OPTION } from '../common-options.js';
-import { CLIENT_OPTIONS } from '../endpoints.js';
-import { jsonKey, jsonText } from '../key-text.js';
-import { flagOption, integerOption, type ParsedOptions, type Subcommand, withDefault } from '../subcommand.js';
-import type { Terminal } from '../terminal.js';
+import { Comparer } from '../../copy/compare.js';
+import { totalKeys } from '../../client/databases.js';
+import { withDeployment } from '../../client/deployment.js';
+import { UserError } from '../../system/user-error.js';
+import { NO_COLOR_OPTION } from '../../terminal/common-options.js';
+import { CLIENT_OPTIONS } from '../../terminal/endpoints.js';
+import { jsonKey, jsonText } from '../../terminal/key-text.js';
+import {
+  flagOption,
+  integerOption,
+  type ParsedOptions,
+  type Subcommand,
+  withDefault,
+} from '../../terminal/subcommand.js';
+import type { Terminal } from '../../terminal/terminal.js';
 import { oneOrTwo, resolveFirstLocation, resolveLocation } from './locations.js';
 import { FILTER_OPTIONS, selectionFrom } from './options.js';
 import { Meter, printComparison } from './output.js';

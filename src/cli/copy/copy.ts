@@ -2,17 +2,17 @@
 import { createHash } from 'node:crypto';
 import { statSync } from 'node:fs';
 import { resolve } from 'node:path';
-import type { Status } from '../../copy/protocol.js';
-import { copyOnce } from '../../tools/copy/copy.js';
-import { exclusively, storeAt } from '../../tools/copy/follow-store.js';
-import { describeLocation, type Location } from '../../tools/net/deployment.js';
-import { FollowRunner } from '../../tools/copy/follow.js';
-import type { Job } from '../../tools/copy/job.js';
-import { formatBytes } from '../byte-size.js';
-import { catchStopSignals } from '../cluster/stop-request.js';
-import { NO_COLOR_OPTION } from '../common-options.js';
+import type { Status } from '../../copy/core/protocol.js';
+import { copyOnce } from '../../copy/copy.js';
+import { exclusively, storeAt } from '../../copy/follow-store.js';
+import { describeLocation, type Location } from '../../client/deployment.js';
+import { FollowRunner } from '../../copy/follow.js';
+import type { Job } from '../../copy/job.js';
+import { formatBytes } from '../../terminal/byte-size.js';
+import { catchStopSignals } from '../../terminal/stop-request.js';
+import { NO_COLOR_OPTION } from '../../terminal/common-options.js';
 import { selecting } from '../deployment/selection.js';
-import { isAddress, requirePath, CLIENT_OPTIONS } from '../endpoints.js';
+import { isAddress, requirePath, CLIENT_OPTIONS } from '../../terminal/endpoints.js';
 import {
   flagOption,
   GIVEN,
@@ -22,8 +22,8 @@ import {
   type Subcommand,
   UsageError,
   withDefault,
-} from '../subcommand.js';
-import type { Terminal } from '../terminal.js';
+} from '../../terminal/subcommand.js';
+import type { Terminal } from '../../terminal/terminal.js';
 import { oneOrTwo, resolveFirstLocation, resolveLocation } from './locations.js';
 import { FILTER_OPTIONS, jobFrom, SCAN_OPTION, WRITE_OPTIONS } from './options.js';
 import { Meter, printComparison, printPlan, printSummary } from './output.js';

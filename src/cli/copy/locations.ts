@@ -1,10 +1,10 @@
 /** Finds the two sides of a copy. The connection options apply to both, unless a URL or a side's variable differs. */
-import { describeLocation, type Location } from '../../tools/net/deployment.js';
+import { describeLocation, type Location } from '../../client/deployment.js';
 import { selecting } from '../deployment/selection.js';
-import { locationOf, namedServer, type ServerOptions } from '../endpoints.js';
+import { locationOf, namedServer, type ServerOptions } from '../../terminal/endpoints.js';
 import { resolveServer } from '../servers.js';
-import { UsageError } from '../subcommand.js';
-import type { Terminal } from '../terminal.js';
+import { UsageError } from '../../terminal/subcommand.js';
+import type { Terminal } from '../../terminal/terminal.js';
 
 /** The environment variables that hold the password of a side whose URL has none. */
 const PASSWORD_VARIABLES = { source: 'SEXTET_SOURCE_PASSWORD', target: 'SEXTET_TARGET_PASSWORD' } as const;

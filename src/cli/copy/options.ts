@@ -1,7 +1,13 @@
 /** The options that `copy`, `compare` and `restore` share. */
 import { Glob } from '../../base/glob.js';
-import { isTypeName, type Job, type Report, type Selection, selectionOf } from '../../tools/copy/job.js';
-import { flagOption, integerOption, type OptionSpec, type ParsedOptions, UsageError } from '../subcommand.js';
+import { isTypeName, type Job, type Report, type Selection, selectionOf } from '../../copy/job.js';
+import {
+  flagOption,
+  integerOption,
+  type OptionSpec,
+  type ParsedOptions,
+  UsageError,
+} from '../../terminal/subcommand.js';
 
 function listOption(flags: string, description: string, split: (value: string) => string[]): OptionSpec<string[]> {
   return { flags, description: `${description}; can be repeated`, parse: (values) => values.flatMap(split) };

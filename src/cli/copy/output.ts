@@ -1,10 +1,10 @@
 /** The progress bar and the results of `copy`, `compare`, `backup` and `restore`. */
-import type { Plan } from '../../copy/plan.js';
-import type { Comparison, Difference } from '../../tools/copy/compare.js';
-import { type Job, type Problem, Report } from '../../tools/copy/job.js';
-import { counted } from '../../tools/user-error.js';
-import { formatKey } from '../key-text.js';
-import type { ProgressIndicator, Terminal } from '../terminal.js';
+import type { Plan } from '../../copy/core/plan.js';
+import type { Comparison, Difference } from '../../copy/compare.js';
+import { type Job, type Problem, Report } from '../../copy/job.js';
+import { counted } from '../../system/user-error.js';
+import { formatKey } from '../../terminal/key-text.js';
+import type { ProgressIndicator, Terminal } from '../../terminal/terminal.js';
 
 const KEY_COLUMNS = 80;
 const MAX_PRINTED_PROBLEMS = 100;

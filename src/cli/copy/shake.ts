@@ -2,12 +2,12 @@
 import { appendFileSync, mkdirSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { escapeControls } from '../../base/text.js';
-import { Report } from '../../tools/copy/job.js';
-import { readShakeConfig } from '../../tools/copy/shake/config.js';
-import { Shake } from '../../tools/copy/shake/run.js';
-import { withFile } from '../../tools/user-error.js';
-import { catchStopSignals } from '../cluster/stop-request.js';
-import type { Terminal } from '../terminal.js';
+import { Report } from '../../copy/job.js';
+import { readShakeConfig } from '../../copy/shake/config.js';
+import { Shake } from '../../copy/shake/run.js';
+import { withFile } from '../../system/user-error.js';
+import { catchStopSignals } from '../../terminal/stop-request.js';
+import type { Terminal } from '../../terminal/terminal.js';
 import { describeProblem, printPlan } from './output.js';
 
 export async function runShake(

@@ -5,38 +5,38 @@
  *
  * The checks change nothing. If the start fails all the same, `resume` brings back the nodes as they were.
  */
-import { fieldOf } from '../../client/info.js';
+import { fieldOf } from '../../parsers/info.js';
 import { withBusPorts } from '../../deploy/ports.js';
 import { type Setting, settingsIn, valueIn, withSettings } from '../../deploy/redis-conf.js';
 import { serverCommand } from '../../deploy/spawn.js';
 import { refusedDirective } from '../../embed/directive-check.js';
 import { isPortFree } from '../../server/net/port-probe.js';
-import { claimDirectory } from '../../tools/running/directory-claim.js';
-import { type DiscoveredNode, discoverNodes, isRunning, pausedNodes } from '../../tools/running/discovery.js';
-import { stopDeployment } from '../../tools/running/down.js';
-import { describeKilled } from '../../tools/running/stop.js';
-import { sentinelsOf, serversOf } from '../../tools/sentinel/local.js';
-import { startStopped } from '../../tools/admin/local-members.js';
-import { startCluster } from '../../tools/up/cluster.js';
-import type { ClusterDirectory, Member } from '../../tools/up/cluster-directory.js';
-import { describeTakenPort } from '../../tools/up/port-owner.js';
-import { objectionTo } from '../../tools/up/trial.js';
-import { userSettingsOf } from '../../tools/up/user-settings.js';
-import { UserError } from '../../tools/user-error.js';
-import { until } from '../../tools/wait.js';
+import { claimDirectory } from '../../deploy/running/directory-claim.js';
+import { type DiscoveredNode, discoverNodes, isRunning, pausedNodes } from '../../deploy/running/discovery.js';
+import { stopDeployment } from '../../deploy/running/down.js';
+import { describeKilled } from '../../deploy/running/stop.js';
+import { sentinelsOf, serversOf } from '../../deploy/up/sentinels.js';
+import { startStopped } from '../../admin/local/local-members.js';
+import { startCluster } from '../../deploy/up/cluster.js';
+import type { ClusterDirectory, Member } from '../../deploy/directory/cluster-directory.js';
+import { describeTakenPort } from '../../deploy/up/port-owner.js';
+import { objectionTo } from '../../deploy/up/trial.js';
+import { userSettingsOf } from '../../deploy/directory/user-settings.js';
+import { UserError } from '../../system/user-error.js';
+import { until } from '../../system/wait.js';
 import { applyProxyOptions, stopLocalProxy } from '../proxy/local.js';
-import type { Terminal } from '../terminal.js';
+import type { Terminal } from '../../terminal/terminal.js';
 import { describeEdits } from './edits.js';
 import { FILE_NAME } from './file.js';
 import { type Job, labelOf, settingsOf } from './job.js';
 import { needsRestart, overlap } from './keys.js';
 import { reshape } from './reshape.js';
-import { setPaused } from '../../tools/running/processes.js';
-import { NoRoom } from '../../tools/admin/room.js';
-import { serviceIn } from './like.js';
-import { saveOnShutdown, saveSettings } from '../../tools/running/carry-over.js';
-import { beforeMove } from '../../tools/up/moved-nodes.js';
-import { settingsFor } from '../../tools/up/own-like.js';
+import { setPaused } from '../../system/processes.js';
+import { NoRoom } from '../../admin/room.js';
+import { serviceIn } from '../../terminal/like-option.js';
+import { saveOnShutdown, saveSettings } from '../../deploy/running/carry-over.js';
+import { beforeMove } from '../../deploy/directory/moved-nodes.js';
+import { settingsFor } from '../../deploy/directory/own-like.js';
 
 /** A foreground `sextet up` gives up a directory when its nodes have stopped. */
 const CLAIM_POLLING = { everyMs: 20, atMostMs: 10_000 };

@@ -1,6 +1,6 @@
 /** Converts the `config` table of sextet.toml to the arguments of `--config`. */
 import { listValues, type Scalar, scalarValue } from '../../deploy/directive-values.js';
-import { UsageError } from '../subcommand.js';
+import { UsageError } from '../../terminal/subcommand.js';
 
 export function configArgumentsOf(table: Readonly<Record<string, unknown>>): string[] {
   return Object.entries(table).flatMap(([name, each]) =>

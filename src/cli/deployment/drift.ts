@@ -1,7 +1,7 @@
 /** What `status` and `doctor` say about a deployment that differs from its table in sextet.toml. */
-import { ClusterDirectory } from '../../tools/up/cluster-directory.js';
-import { UserError } from '../../tools/user-error.js';
-import { UsageError } from '../subcommand.js';
+import { ClusterDirectory } from '../../deploy/directory/cluster-directory.js';
+import { UserError } from '../../system/user-error.js';
+import { UsageError } from '../../terminal/subcommand.js';
 import { describeEdits, describeFlags, editsIn } from './edits.js';
 import { FILE_NAME } from './file.js';
 import type { Deployment } from './selection.js';

@@ -5,11 +5,16 @@
 import { DEFAULT_CLUSTER } from '../../deploy/defaults.js';
 import { type DeploymentSpec, kindOf, primaryCountOf, resolveSpec, type Shape } from '../../deploy/spec.js';
 import { findLike } from '../../embed/like.js';
-import { serversOf } from '../../tools/sentinel/local.js';
-import type { Applied, ClusterDescription, ClusterDirectory, Entries } from '../../tools/up/cluster-directory.js';
-import { editedDirectives } from '../../tools/up/user-settings.js';
-import { unmetOptions } from '../cluster/running-options.js';
-import { flagOf, type Flags, optionsOf } from '../subcommand.js';
+import { serversOf } from '../../deploy/up/sentinels.js';
+import type {
+  Applied,
+  ClusterDescription,
+  ClusterDirectory,
+  Entries,
+} from '../../deploy/directory/cluster-directory.js';
+import { editedDirectives } from '../../deploy/directory/user-settings.js';
+import { unmetOptions } from '../up/running-options.js';
+import { flagOf, type Flags, optionsOf } from '../../terminal/subcommand.js';
 import { entriesOf, isSecret, overlap, SHAPE_KEYS, withoutKeys } from './keys.js';
 import { DEPLOYMENT_OPTIONS, type DeploymentOptions } from './options.js';
 import type { Source } from './selection.js';

@@ -3,11 +3,11 @@
  * on the command line. The options' own parsers then check it.
  */
 import { join, relative } from 'node:path';
-import { parse, TomlError } from '../../tools/toml.js';
+import { parse, TomlError } from '../../system/toml.js';
 import { nearest } from '../../embed/names.js';
-import { DIR_OPTION } from '../common-options.js';
-import { isAddress } from '../endpoints.js';
-import { flagOf, type OptionSpec, UsageError } from '../subcommand.js';
+import { DIR_OPTION } from '../../terminal/common-options.js';
+import { isAddress } from '../../terminal/endpoints.js';
+import { flagOf, type OptionSpec, UsageError } from '../../terminal/subcommand.js';
 import { DEPLOYMENT_OPTIONS } from './options.js';
 import { configArgumentsOf } from './config-table.js';
 

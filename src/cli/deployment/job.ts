@@ -6,10 +6,10 @@ import { exposureSettings } from '../../deploy/exposure.js';
 import { portsFrom } from '../../deploy/ports.js';
 import { NO_MODULES, NO_RELEASE, NO_SERVICE, type Setting } from '../../deploy/redis-conf.js';
 import { type DeploymentSpec, sentinelCountOf, wantsProxy, wantsRest } from '../../deploy/spec.js';
-import { sentinelsOf, serversOf } from '../../tools/sentinel/local.js';
-import { requireRoomForCertificates } from '../../tools/tls/local.js';
-import { PROXY_FILES, requireFree } from '../../tools/up/own-files.js';
-import type { StartOptions } from '../../tools/up/cluster.js';
+import { sentinelsOf, serversOf } from '../../deploy/up/sentinels.js';
+import { requireRoomForCertificates } from '../../deploy/tls/local.js';
+import { PROXY_FILES, requireFree } from '../../deploy/directory/own-files.js';
+import type { StartOptions } from '../../deploy/up/cluster.js';
 import {
   type Applied,
   type ClusterDescription,
@@ -18,20 +18,20 @@ import {
   type Entries,
   isUsersNode,
   type Member,
-} from '../../tools/up/cluster-directory.js';
-import type { Layout } from '../../tools/up/port-plan.js';
-import { orNull, UserError } from '../../tools/user-error.js';
-import { checkRestOptions } from '../cluster/local-rest.js';
+} from '../../deploy/directory/cluster-directory.js';
+import type { Layout } from '../../deploy/up/port-plan.js';
+import { orNull, UserError } from '../../system/user-error.js';
+import { checkRestOptions } from '../up/local-rest.js';
 import { checkSeed } from './options.js';
 import { directoryOf } from '../servers.js';
-import type { UpOptions } from '../up.js';
+import type { UpOptions } from '../up/up.js';
 import { type Edits, editsIn, specOfTable } from './edits.js';
 import { entriesOf, overlap, PORT_KEYS, type Removal, SHAPE_KEYS, withoutKeys, withRemoval } from './keys.js';
 import { specIn } from './layout.js';
-import { serviceIn } from './like.js';
+import { serviceIn } from '../../terminal/like-option.js';
 import type { Deployment } from './selection.js';
-import { DEFAULT_DIR } from '../common-options.js';
-import { beforeMoves } from '../../tools/up/moved-nodes.js';
+import { DEFAULT_DIR } from '../../terminal/common-options.js';
+import { beforeMoves } from '../../deploy/directory/moved-nodes.js';
 
 /** A deployment on its way through `up`. */
 export interface Job {

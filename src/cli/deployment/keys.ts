@@ -4,9 +4,9 @@
  */
 import { createHash } from 'node:crypto';
 import { type DeploymentOptions, wantsProxy, wantsRest } from '../../deploy/spec.js';
-import { WITH_TLS } from '../../tools/tls/local.js';
-import type { Entries } from '../../tools/up/cluster-directory.js';
-import type { Flags } from '../subcommand.js';
+import { WITH_TLS } from '../../deploy/tls/local.js';
+import type { Entries } from '../../deploy/directory/cluster-directory.js';
+import type { Flags } from '../../terminal/subcommand.js';
 
 /** Keys that say the same in different ways. One from a stronger source replaces the others. */
 export const ALTERNATIVES: readonly (readonly (readonly string[])[])[] = [

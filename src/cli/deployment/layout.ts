@@ -1,9 +1,9 @@
 /** Compares a deployment's options with what its directory already holds. */
 import type { Kind } from '../../deploy/defaults.js';
 import { type DeploymentSpec, kindOf, resolveSpec, type Shape, SINGLE_SHARD } from '../../deploy/spec.js';
-import { sentinelsOf, serversOf } from '../../tools/sentinel/local.js';
-import type { ClusterDescription, ClusterDirectory } from '../../tools/up/cluster-directory.js';
-import { counted, UserError } from '../../tools/user-error.js';
+import { sentinelsOf, serversOf } from '../../deploy/up/sentinels.js';
+import type { ClusterDescription, ClusterDirectory } from '../../deploy/directory/cluster-directory.js';
+import { counted, UserError } from '../../system/user-error.js';
 import type { DeploymentOptions } from './options.js';
 
 const TITLES = { cluster: 'a cluster', standalone: 'a standalone server', sentinel: 'a Sentinel group' };

@@ -3,12 +3,25 @@ import { existsSync } from 'node:fs';
 import { DEFAULT_PORTS } from '../../deploy/defaults.js';
 import { MAX_NODES } from '../../deploy/spec.js';
 import { portsFrom } from '../../deploy/ports.js';
-import { EXPOSURE_OPTIONS } from '../cluster/exposure-options.js';
-import { REST_OPTIONS } from '../cluster/local-rest.js';
-import { COMPAT_OPTION, CONFIG_OPTION, DURABILITY_OPTION, MODULES_OPTION, PORT_RANGE } from '../common-options.js';
+import { EXPOSURE_OPTIONS } from '../up/exposure-options.js';
+import { REST_OPTIONS } from '../up/local-rest.js';
+import {
+  COMPAT_OPTION,
+  CONFIG_OPTION,
+  DURABILITY_OPTION,
+  MODULES_OPTION,
+  PORT_RANGE,
+} from '../../terminal/common-options.js';
 import { PROXY_OPTIONS } from '../proxy/local.js';
-import { flagOption, inGroup, integerOption, type ParsedOptions, stringOption, UsageError } from '../subcommand.js';
-import { LIKE_OPTION } from './like.js';
+import {
+  flagOption,
+  inGroup,
+  integerOption,
+  type ParsedOptions,
+  stringOption,
+  UsageError,
+} from '../../terminal/subcommand.js';
+import { LIKE_OPTION } from '../../terminal/like-option.js';
 
 export const DEPLOYMENT_OPTIONS = {
   ...inGroup('Servers', {

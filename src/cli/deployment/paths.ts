@@ -1,7 +1,7 @@
 /** The options whose values are paths. In sextet.toml they start at the file, and in flags at the working directory. */
 import { isAbsolute } from 'node:path';
 import { argsOf, inQuotes } from '../../deploy/redis-conf.js';
-import type { Flags } from '../subcommand.js';
+import type { Flags } from '../../terminal/subcommand.js';
 
 const PATH_FLAGS = ['--conf', '--seed'];
 const READ_PATH = /^(include|aclfile|tls-.*-file|tls-ca-cert-dir)$/;

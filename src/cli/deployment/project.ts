@@ -3,11 +3,11 @@ import { existsSync, type Stats, statSync } from 'node:fs';
 import { homedir, tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { mayRead } from '../../server/permissions.js';
-import { isMissing } from '../../tools/durable-files.js';
-import { canonical } from '../../tools/running/directory-claim.js';
-import { DEFAULT_DEV_DIR, DEV_LOCK_FILE } from '../../tools/up/cluster-directory.js';
-import { readTextFile } from '../../tools/user-error.js';
-import { DEFAULT_DIR } from '../common-options.js';
+import { isMissing } from '../../system/durable-files.js';
+import { canonical } from '../../deploy/running/directory-claim.js';
+import { DEFAULT_DEV_DIR, DEV_LOCK_FILE } from '../../deploy/directory/cluster-directory.js';
+import { readTextFile } from '../../system/user-error.js';
+import { DEFAULT_DIR } from '../../terminal/common-options.js';
 import { FILE_NAME } from './file.js';
 
 export interface Project {

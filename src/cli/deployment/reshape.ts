@@ -1,15 +1,15 @@
 /** Adds and removes the nodes that an edit of sextet.toml asks for, as `add-node`, `rebalance` and `remove-node` do. */
 import { primaryCountOf } from '../../deploy/spec.js';
-import { rebalance } from '../../tools/admin/changes.js';
-import { primariesOf, replicasOf } from '../../tools/admin/operations.js';
-import { isReachable, type LocalTarget, type Survey, type SurveyedNode, withSurvey } from '../../tools/admin/survey.js';
-import { type Applied, type ClusterDirectory, isUsersNode } from '../../tools/up/cluster-directory.js';
-import { counted, UserError } from '../../tools/user-error.js';
+import { rebalance } from '../../admin/changes.js';
+import { primariesOf, replicasOf } from '../../admin/operations.js';
+import { isReachable, type LocalTarget, type Survey, type SurveyedNode, withSurvey } from '../../admin/survey.js';
+import { type Applied, type ClusterDirectory, isUsersNode } from '../../deploy/directory/cluster-directory.js';
+import { counted, UserError } from '../../system/user-error.js';
 import { addLocalNode } from '../admin/add-node.js';
 import { withOperator } from '../admin/operator.js';
 import { removeNamedNode } from '../admin/remove-node.js';
 import { localTarget } from '../servers.js';
-import type { Terminal } from '../terminal.js';
+import type { Terminal } from '../../terminal/terminal.js';
 import type { Edits } from './edits.js';
 import { SHAPE_KEYS } from './keys.js';
 import { planShape, type Shard } from './shape-plan.js';

@@ -1,17 +1,17 @@
 /** The `seed` of a deployment of `up`: fills a new one, and remembers the file for `reset`. */
 import { relative, resolve } from 'node:path';
-import { loadSeed, type SeedTarget } from '../../tools/copy/seed.js';
-import { totalKeys } from '../../tools/net/databases.js';
-import { type Location, withDeployment } from '../../tools/net/deployment.js';
-import { EMPTY_WRITE, primariesOf, replicasOf } from '../../tools/admin/operations.js';
-import { withSurvey } from '../../tools/admin/survey.js';
-import type { ClusterDirectory, SeedRecord } from '../../tools/up/cluster-directory.js';
-import { counted, UserError } from '../../tools/user-error.js';
+import { loadSeed, type SeedTarget } from '../../copy/seed.js';
+import { totalKeys } from '../../client/databases.js';
+import { type Location, withDeployment } from '../../client/deployment.js';
+import { EMPTY_WRITE, primariesOf, replicasOf } from '../../admin/operations.js';
+import { withSurvey } from '../../admin/survey.js';
+import type { ClusterDirectory, SeedRecord } from '../../deploy/directory/cluster-directory.js';
+import { counted, UserError } from '../../system/user-error.js';
 import { Meter } from '../copy/output.js';
-import type { Terminal } from '../terminal.js';
+import type { Terminal } from '../../terminal/terminal.js';
 import { type Job, labelOf } from './job.js';
 import { settingsIn } from '../../deploy/redis-conf.js';
-import { addressOfMember } from '../../tools/up/moved-nodes.js';
+import { addressOfMember } from '../../deploy/directory/moved-nodes.js';
 
 const REPLICA_TIMEOUT_MS = 10_000;
 

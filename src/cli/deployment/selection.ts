@@ -9,14 +9,14 @@ import { kindOf, resolveSpec } from '../../deploy/spec.js';
 import { KINDS } from '../../deploy/defaults.js';
 import { refusedDirective } from '../../embed/directive-check.js';
 import { isCommandName, nearest } from '../../embed/names.js';
-import { hasDeployment } from '../../tools/running/deployments.js';
-import { canonical } from '../../tools/running/directory-claim.js';
-import type { Origin } from '../../tools/running/launched.js';
-import { serversOf } from '../../tools/sentinel/local.js';
-import { ClusterDirectory } from '../../tools/up/cluster-directory.js';
+import { hasDeployment } from '../../deploy/running/deployments.js';
+import { canonical } from '../../deploy/running/directory-claim.js';
+import type { Origin } from '../../deploy/running/launched.js';
+import { serversOf } from '../../deploy/up/sentinels.js';
+import { ClusterDirectory } from '../../deploy/directory/cluster-directory.js';
 import { portsFrom, withBusPorts } from '../../deploy/ports.js';
-import { orNull, UserError } from '../../tools/user-error.js';
-import { DEFAULT_DIR } from '../common-options.js';
+import { orNull, UserError } from '../../system/user-error.js';
+import { DEFAULT_DIR } from '../../terminal/common-options.js';
 import {
   type Arguments,
   flagOf,
@@ -28,7 +28,7 @@ import {
   type ParsedOptions,
   type Subcommand,
   UsageError,
-} from '../subcommand.js';
+} from '../../terminal/subcommand.js';
 import { type DeploymentFile, FILE_NAME } from './file.js';
 import { DEPLOYMENT_OPTIONS, type DeploymentOptions } from './options.js';
 import { specOfTable, withUsualPrimaries } from './edits.js';

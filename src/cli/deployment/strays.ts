@@ -1,13 +1,13 @@
 /** Finds the deployments of a project that today's sextet.toml does not describe, or that have lost their files. */
 import { existsSync, readdirSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
-import { isDirectory } from '../../tools/durable-files.js';
-import { runningDeployments } from '../../tools/running/deployments.js';
-import { canonical } from '../../tools/running/directory-claim.js';
-import { isAlive } from '../../tools/up/launch.js';
-import { ClusterDirectory } from '../../tools/up/cluster-directory.js';
-import { orNull } from '../../tools/user-error.js';
-import { DEFAULT_DIR } from '../common-options.js';
+import { isDirectory } from '../../system/durable-files.js';
+import { runningDeployments } from '../../deploy/running/deployments.js';
+import { canonical } from '../../deploy/running/directory-claim.js';
+import { isAlive } from '../../deploy/up/launch.js';
+import { ClusterDirectory } from '../../deploy/directory/cluster-directory.js';
+import { orNull } from '../../system/user-error.js';
+import { DEFAULT_DIR } from '../../terminal/common-options.js';
 import { projectOf } from './project.js';
 import { selectionOf } from './selection.js';
 

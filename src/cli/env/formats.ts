@@ -1,6 +1,6 @@
 /** Writes a variable so that its reader gets exactly the value. */
 import { randomUUID } from 'node:crypto';
-import { UserError } from '../../tools/user-error.js';
+import { UserError } from '../../system/user-error.js';
 
 const PLAIN = /^[\w@%+=:,./-]+$/;
 

@@ -1,14 +1,14 @@
 /** `sextet exec --check-cluster`: its options and its report. */
 import { appendFileSync, realpathSync, writeFileSync } from 'node:fs';
-import { writeFilesSync } from '../../tools/durable-files.js';
+import { writeFilesSync } from '../../system/durable-files.js';
 import { readAcceptFile, readAcceptText } from '../../embed/check/accept-file.js';
 import { parseAcceptRule } from '../../embed/check/accept-rule.js';
 import { formatReport, rulesOf } from '../../embed/check/report.js';
 import type { Deployment } from '../../embed/environment.js';
 import type { EmbeddedServer } from '../../embed/in-process/server.js';
-import { counted, withFile } from '../../tools/user-error.js';
-import { UsageError } from '../subcommand.js';
-import type { Terminal } from '../terminal.js';
+import { counted, withFile } from '../../system/user-error.js';
+import { UsageError } from '../../terminal/subcommand.js';
+import type { Terminal } from '../../terminal/terminal.js';
 import type { ExecOptions } from './options.js';
 
 /** Finds mistakes in the options before the user has waited for a whole test suite. */

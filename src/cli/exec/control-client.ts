@@ -5,14 +5,14 @@
 import { createHash } from 'node:crypto';
 import type { Socket } from 'node:net';
 import { createInterface } from 'node:readline';
-import type { Address } from '../../client/address.js';
+import type { Address } from '../../parsers/address.js';
 import type { FaultsInForce } from '../../faults/describe.js';
 import type { Fault } from '../../faults/words.js';
-import { connectToHolder } from '../../tools/running/named-lock.js';
-import type { NodeAction } from '../../tools/running/node-control.js';
-import { UserError } from '../../tools/user-error.js';
+import { connectToHolder } from '../../system/named-lock.js';
+import type { NodeAction } from '../../deploy/running/node-control.js';
+import { UserError } from '../../system/user-error.js';
 import { selectionOf } from '../deployment/selection.js';
-import { GIVEN } from '../subcommand.js';
+import { GIVEN } from '../../terminal/subcommand.js';
 
 /** Its value is a secret. Other users can see the socket's name, so that has only a hash of it. */
 export const CONTROL_VARIABLE = 'SEXTET_EXEC_CONTROL';

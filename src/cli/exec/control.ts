@@ -1,14 +1,14 @@
 /** Answers the requests of control-client.ts inside `sextet exec`. */
 import { randomBytes } from 'node:crypto';
 import type { Socket } from 'node:net';
-import type { Address } from '../../client/address.js';
+import type { Address } from '../../parsers/address.js';
 import { faultsOf, injectFault, type Member, memberNamed, membersOf } from '../../embed/control/faults.js';
 import { type Deployment, urlOf } from '../../embed/environment.js';
 import type { EmbeddedServer } from '../../embed/in-process/server.js';
 import { canConnect } from '../../faults/network.js';
-import { acquireLock } from '../../tools/running/named-lock.js';
-import type { NodeAction } from '../../tools/running/node-control.js';
-import { UserError } from '../../tools/user-error.js';
+import { acquireLock } from '../../system/named-lock.js';
+import type { NodeAction } from '../../deploy/running/node-control.js';
+import { UserError } from '../../system/user-error.js';
 import { type ListedNode, onFirstLine, type Requests, socketNameOf } from './control-client.js';
 
 type Handlers = {

@@ -8,11 +8,11 @@ import type { TestServer } from '../../embed/server.js';
 import { HOST } from '../../embed/ports.js';
 import type * as api from '../../embed/public.js';
 import { inQuotes, linesOf, type Setting } from '../../deploy/redis-conf.js';
-import { withPortOwner } from '../../tools/up/port-owner.js';
-import { withOrigin } from '../../tools/up/user-settings.js';
-import { UserError } from '../../tools/user-error.js';
-import { until } from '../../tools/wait.js';
-import type { Terminal } from '../terminal.js';
+import { withPortOwner } from '../../deploy/up/port-owner.js';
+import { withOrigin } from '../../deploy/directory/user-settings.js';
+import { UserError } from '../../system/user-error.js';
+import { until } from '../../system/wait.js';
+import type { Terminal } from '../../terminal/terminal.js';
 import { type Listener, logFileOf, logListener } from './log.js';
 import type { Plan } from './plans.js';
 import { isPortInUse } from '../../deploy/ports.js';
@@ -20,7 +20,7 @@ import { isRepeatable } from '../../deploy/directive-values.js';
 import { defaultDirectives } from '../../deploy/defaults.js';
 import type { EmbeddedServer } from '../../embed/in-process/server.js';
 import { loadWithMeter } from '../deployment/seed.js';
-import { tlsOf } from '../../tools/tls/secure.js';
+import { tlsOf } from '../../client/tls.js';
 import { profileSettings } from '../../deploy/conf.js';
 
 /** Returns a deployment for each plan, and then the replicas of standalone servers. If one fails, closes all. */

@@ -2,11 +2,11 @@
 import { wantsRest } from '../../deploy/spec.js';
 import { DevClient } from '../../embed/dev/client.js';
 import { SextetError } from '../../embed/error.js';
-import { withPortOwner } from '../../tools/up/port-owner.js';
-import { withOrigin } from '../../tools/up/user-settings.js';
-import { UserError } from '../../tools/user-error.js';
-import { flagOf, GIVEN, UsageError } from '../subcommand.js';
-import type { Terminal } from '../terminal.js';
+import { withPortOwner } from '../../deploy/up/port-owner.js';
+import { withOrigin } from '../../deploy/directory/user-settings.js';
+import { UserError } from '../../system/user-error.js';
+import { flagOf, GIVEN, UsageError } from '../../terminal/subcommand.js';
+import type { Terminal } from '../../terminal/terminal.js';
 import { configOf, given } from './deployments.js';
 import { logListener } from './log.js';
 import { EXEC_OPTIONS, type ExecOptions } from './options.js';

@@ -1,6 +1,12 @@
 /** The options of `sextet exec --explore`. */
 import type { ExploreOptions, Fault } from '../../embed/public.js';
-import { flagOption, integerOption, type OptionSpec, type ParsedOptions, stringOption } from '../subcommand.js';
+import {
+  flagOption,
+  integerOption,
+  type OptionSpec,
+  type ParsedOptions,
+  stringOption,
+} from '../../terminal/subcommand.js';
 
 export const SECONDS = { min: 1, max: 86_400 };
 

@@ -5,16 +5,16 @@ import { join } from 'node:path';
 import { Glob } from '../../base/glob.js';
 import type { Deployment } from '../../embed/environment.js';
 import { SextetError } from '../../embed/error.js';
-import type { SeenCommand } from '../../embed/explore/commands.js';
-import { ADVICE, type Call, type Driver, type Wording } from '../../embed/explore/driver.js';
-import type * as start from '../../embed/start.js';
-import { within } from '../../tools/wait.js';
-import { GIVEN, UsageError } from '../subcommand.js';
-import type { ProgressIndicator, Terminal } from '../terminal.js';
-import { EXIT, reportSpawnError, SIGNALS } from './child.js';
+import type { SeenCommand } from '../../explore/commands.js';
+import { ADVICE, type Call, type Driver, type Wording } from '../../explore/driver.js';
+import type * as start from '../../package/start.js';
+import { within } from '../../system/wait.js';
+import { GIVEN, UsageError } from '../../terminal/subcommand.js';
+import type { ProgressIndicator, Terminal } from '../../terminal/terminal.js';
+import { EXIT, reportSpawnError, SIGNALS } from '../../terminal/child.js';
 import { searchOptions } from './explore-options.js';
 import { excerptOf } from './explore-output.js';
-import { ProgramRun } from './explore-process.js';
+import { ProgramRun } from '../../terminal/explore-process.js';
 import type { ExecOptions } from './options.js';
 
 /** A run without faults may have to compile the program first. */

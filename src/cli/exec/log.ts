@@ -8,8 +8,8 @@ import { directiveText } from '../../embed/input-files.js';
 import type { LogEntry } from '../../embed/public.js';
 import { Log } from '../../server/logger.js';
 import type { Setting } from '../../deploy/redis-conf.js';
-import { withFile } from '../../tools/user-error.js';
-import type { Terminal } from '../terminal.js';
+import { withFile } from '../../system/user-error.js';
+import type { Terminal } from '../../terminal/terminal.js';
 
 export type Listener = (entry: LogEntry) => void;
 

@@ -1,6 +1,13 @@
 /** The options of `sextet exec`. */
 import { DEPLOYMENT_OPTIONS } from '../deployment/options.js';
-import { choiceOption, flagOption, inGroup, type ParsedOptions, stringOption, withDetails } from '../subcommand.js';
+import {
+  choiceOption,
+  flagOption,
+  inGroup,
+  type ParsedOptions,
+  stringOption,
+  withDetails,
+} from '../../terminal/subcommand.js';
 import { EXPLORE_OPTIONS } from './explore-options.js';
 
 export const RDB_OPTION = stringOption('--rdb <file>', 'load the keys of this RDB file; the file is not changed');

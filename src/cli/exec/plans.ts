@@ -11,11 +11,11 @@ import {
   withAclPassword,
   withOptionOrigins,
   withoutNewer,
-} from '../../tools/up/user-settings.js';
+} from '../../deploy/directory/user-settings.js';
 import type { TlsFiles } from '../../embed/public.js';
 import { deploymentsOf, located } from '../deployment/selection.js';
-import { UsageError } from '../subcommand.js';
-import type { Terminal } from '../terminal.js';
+import { UsageError } from '../../terminal/subcommand.js';
+import type { Terminal } from '../../terminal/terminal.js';
 import type { ExecOptions } from './options.js';
 import { profileSettings } from '../../deploy/conf.js';
 import { checkSeed } from '../deployment/options.js';

@@ -1,12 +1,12 @@
 /** Tries the URL of a deployment before `sextet exec` gives it to the command. */
 import { LOCALHOST } from '../../deploy/ports.js';
 import { type Deployment, environmentOf } from '../../embed/environment.js';
-import { Connection } from '../../tools/net/connection.js';
-import { TlsError, tlsOf } from '../../tools/tls/secure.js';
-import { refusalIn } from '../../tools/up/launch.js';
-import { defaultUserOf } from '../../tools/up/user-settings.js';
-import { UserError } from '../../tools/user-error.js';
-import type { Terminal } from '../terminal.js';
+import { Connection } from '../../client/connection.js';
+import { TlsError, tlsOf } from '../../client/tls.js';
+import { refusalIn } from '../../deploy/up/launch.js';
+import { defaultUserOf } from '../../deploy/directory/user-settings.js';
+import { UserError } from '../../system/user-error.js';
+import type { Terminal } from '../../terminal/terminal.js';
 import type { Plan } from './plans.js';
 
 /** Without these directives the URL works, and the command finds no trace of another client in the statistics. */

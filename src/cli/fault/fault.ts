@@ -2,12 +2,12 @@
 import { nearest } from '../../embed/names.js';
 import { describeFaults } from '../../faults/describe.js';
 import { type Fault, FAULT_WORDS, nodesIn, usageOf, withNodes, Words } from '../../faults/words.js';
-import { counted } from '../../tools/user-error.js';
-import { DIR_OPTION, NO_COLOR_OPTION } from '../common-options.js';
-import { printable } from '../key-text.js';
+import { counted } from '../../system/user-error.js';
+import { DIR_OPTION, NO_COLOR_OPTION } from '../../terminal/common-options.js';
+import { printable } from '../../terminal/key-text.js';
 import { actOnNodes } from './node-actions.js';
-import { flagOption, type ParsedOptions, type Subcommand, UsageError } from '../subcommand.js';
-import type { Terminal } from '../terminal.js';
+import { flagOption, type ParsedOptions, type Subcommand, UsageError } from '../../terminal/subcommand.js';
+import type { Terminal } from '../../terminal/terminal.js';
 import { healCommandOf } from './in-force.js';
 import { type FaultTarget, nameOf, onlyNodeOf, targetsOf, targetWith } from './targets.js';
 

@@ -1,12 +1,12 @@
 /** Finds the faults in force for `status` and `doctor`, so that nobody debugs a forgotten one. */
-import { type Address, isLoopback } from '../../client/address.js';
+import { type Address, isLoopback } from '../../parsers/address.js';
 import { describeFaults, withoutPauses } from '../../faults/describe.js';
-import { faultsInForce } from '../../tools/faults/local.js';
-import { deploymentOn } from '../../tools/running/deployments.js';
-import type { ClusterDirectory } from '../../tools/up/cluster-directory.js';
-import type { Target } from '../../tools/admin/survey.js';
-import { orNull, UserError } from '../../tools/user-error.js';
-import { currentShell, formatCommand, program } from '../cluster/shell-command.js';
+import { faultsInForce } from '../../deploy/faults/local.js';
+import { deploymentOn } from '../../deploy/running/deployments.js';
+import type { ClusterDirectory } from '../../deploy/directory/cluster-directory.js';
+import type { Target } from '../../admin/survey.js';
+import { orNull, UserError } from '../../system/user-error.js';
+import { currentShell, formatCommand, program } from '../up/shell-command.js';
 import { execDeploymentsOf, type ListedNode } from '../exec/control-client.js';
 
 export interface NamedFaults {

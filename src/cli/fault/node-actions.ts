@@ -1,8 +1,8 @@
 /** The actions on processes, which `sextet node` and `sextet fault` share. */
 import { LOCALHOST } from '../../deploy/ports.js';
 import type { RestartOptions } from '../../faults/words.js';
-import type { NodeAction } from '../../tools/running/node-control.js';
-import { UsageError } from '../subcommand.js';
+import type { NodeAction } from '../../deploy/running/node-control.js';
+import { UsageError } from '../../terminal/subcommand.js';
 import type { FaultTarget } from './targets.js';
 
 const RESULTS: Record<NodeAction, readonly [changed: string, unchanged: string]> = {

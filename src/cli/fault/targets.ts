@@ -1,21 +1,21 @@
 /** The deployments that `sextet fault` and `sextet node` act on: those of the surrounding `exec`, or else of `up`. */
-import { formatAddress } from '../../client/address.js';
+import { formatAddress } from '../../parsers/address.js';
 import { LOCALHOST } from '../../deploy/ports.js';
 import { serverCommand } from '../../deploy/spawn.js';
 import type { FaultsInForce } from '../../faults/describe.js';
 import type { RestartOptions } from '../../faults/words.js';
-import { faultsInForce, type InjectedFault, injectFault } from '../../tools/faults/local.js';
-import { controlNodes, type NodeAction } from '../../tools/running/node-control.js';
-import { restartMembers } from '../../tools/running/node-restart.js';
-import { ClusterDirectory, type Member } from '../../tools/up/cluster-directory.js';
-import { addressOfMember } from '../../tools/up/moved-nodes.js';
-import { UserError } from '../../tools/user-error.js';
+import { faultsInForce, type InjectedFault, injectFault } from '../../deploy/faults/local.js';
+import { controlNodes, type NodeAction } from '../../deploy/running/node-control.js';
+import { restartMembers } from '../../admin/local/node-restart.js';
+import { ClusterDirectory, type Member } from '../../deploy/directory/cluster-directory.js';
+import { addressOfMember } from '../../deploy/directory/moved-nodes.js';
+import { UserError } from '../../system/user-error.js';
 import { deploymentsOf, selectionOf } from '../deployment/selection.js';
-import type { ServerOptions } from '../endpoints.js';
+import type { ServerOptions } from '../../terminal/endpoints.js';
 import { askExec, execDeploymentsOf, type ListedDeployment, type ListedNode } from '../exec/control-client.js';
 import { directoriesOf, localTarget } from '../servers.js';
-import { type GIVEN, UsageError } from '../subcommand.js';
-import type { Terminal } from '../terminal.js';
+import { type GIVEN, UsageError } from '../../terminal/subcommand.js';
+import type { Terminal } from '../../terminal/terminal.js';
 
 export type TargetOptions = Pick<ServerOptions, 'dir' | typeof GIVEN>;
 

@@ -1,9 +1,9 @@
 /** Translates the addresses and connection options, which all subcommands share, into the settings of the proxy. */
 import { byteString, decodeText } from '../../base/text.js';
-import type { Address } from '../../client/address.js';
+import type { Address } from '../../parsers/address.js';
 import type { Settings } from '../../proxy/settings.js';
 import { type ProxyConfig, parseEntryPoint } from '../../server/proxy/config-file.js';
-import { UserError } from '../../tools/user-error.js';
+import { UserError } from '../../system/user-error.js';
 import {
   type ConnectionSettings,
   NO_SETTINGS,
@@ -11,9 +11,9 @@ import {
   type Server,
   type ServerOptions,
   usesTls,
-} from '../endpoints.js';
+} from '../../terminal/endpoints.js';
 import { directoryOf, meansExec, refuseDevelopment, resolveServer } from '../servers.js';
-import { GIVEN, UsageError } from '../subcommand.js';
+import { GIVEN, UsageError } from '../../terminal/subcommand.js';
 
 const SETTING_NAMES = [
   ['user', 'auth-user'],

@@ -4,11 +4,17 @@ import { byteString } from '../../base/text.js';
 import { applySetting, defaultSettings, SETTINGS, type SettingName, type Settings } from '../../proxy/settings.js';
 import { loadConfigFile, type ProxyConfig } from '../../server/proxy/config-file.js';
 import { inheritedLaunch, runProxy } from '../../server/proxy/main.js';
-import { WRONG_PORT_ADVICE } from '../../tools/net/errors.js';
-import { UserError } from '../../tools/user-error.js';
-import { catchStopSignals } from '../cluster/stop-request.js';
-import { CONNECTION_OPTIONS, CLIENT_OPTIONS } from '../endpoints.js';
-import { type OptionSpec, type ParsedOptions, type Subcommand, stringOption, UsageError } from '../subcommand.js';
+import { WRONG_PORT_ADVICE } from '../../client/errors.js';
+import { UserError } from '../../system/user-error.js';
+import { catchStopSignals } from '../../terminal/stop-request.js';
+import { CONNECTION_OPTIONS, CLIENT_OPTIONS } from '../../terminal/endpoints.js';
+import {
+  type OptionSpec,
+  type ParsedOptions,
+  type Subcommand,
+  stringOption,
+  UsageError,
+} from '../../terminal/subcommand.js';
 import { addBackend } from './backend.js';
 
 const OTHER_PROTOCOL = /Protocol error, got "[\w<{]" as reply type byte/g;

@@ -1,9 +1,9 @@
 /** The options of `sextet race`. */
-import { COMPAT_OPTION, CONFIG_OPTION, MODULES_OPTION, PORT_RANGE } from '../common-options.js';
+import { COMPAT_OPTION, CONFIG_OPTION, MODULES_OPTION, PORT_RANGE } from '../../terminal/common-options.js';
 import { repeatedOption, SECONDS } from '../exec/explore-options.js';
 import { RDB_OPTION } from '../exec/options.js';
-import { LIKE_OPTION } from '../deployment/like.js';
-import { flagOption, integerOption, type ParsedOptions, stringOption, withDefault } from '../subcommand.js';
+import { LIKE_OPTION } from '../../terminal/like-option.js';
+import { flagOption, integerOption, type ParsedOptions, stringOption, withDefault } from '../../terminal/subcommand.js';
 
 export const RACE_OPTIONS = {
   database: stringOption('--database <url>', 'the database of the application', { env: 'DATABASE_URL' }),

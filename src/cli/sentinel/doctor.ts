@@ -1,12 +1,12 @@
 /** The part of `sextet doctor` that tells sentinels from servers, and follows sentinels to their primaries. */
-import { formatAddress } from '../../client/address.js';
-import type { Endpoint } from '../../tools/net/access.js';
-import { diagnose } from '../../tools/doctor/diagnose.js';
-import type { Finding } from '../../tools/doctor/finding.js';
-import { inspectAll } from '../../tools/doctor/inspect.js';
-import type { ServerReport } from '../../tools/doctor/server-report.js';
-import { diagnoseSentinels } from '../../tools/sentinel/diagnose.js';
-import { inspectSentinels, isSentinel } from '../../tools/sentinel/inspect.js';
+import { formatAddress } from '../../parsers/address.js';
+import type { Endpoint } from '../../client/access.js';
+import { diagnose } from '../../admin/doctor/diagnose.js';
+import type { Finding } from '../../admin/doctor/finding.js';
+import { inspectAll } from '../../admin/doctor/inspect.js';
+import type { ServerReport } from '../../admin/doctor/server-report.js';
+import { diagnoseSentinels } from '../../admin/doctor/sentinels.js';
+import { inspectSentinels, isSentinel } from '../../deploy/running/sentinel-views.js';
 import { primariesOf } from './status.js';
 
 export interface Diagnosis {

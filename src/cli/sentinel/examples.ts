@@ -1,7 +1,7 @@
 /** The connection examples that `sextet up --sentinel` prints. */
-import { PRIMARY_NAME } from '../../tools/sentinel/local.js';
-import type { ConnectionExample } from '../cluster/connection-examples.js';
-import { shellQuote } from '../../tools/shell-quote.js';
+import { PRIMARY_NAME } from '../../deploy/up/sentinels.js';
+import type { ConnectionExample } from '../up/connection-examples.js';
+import { shellQuote } from '../../system/shell-quote.js';
 
 /** `caPath` is null without TLS. */
 export function sentinelExamples(

@@ -1,16 +1,16 @@
 /** The part of `sextet status` that describes sentinels. */
-import { formatAddress } from '../../client/address.js';
-import { count, field, parseInfo } from '../../client/info.js';
-import { openServer, type Target } from '../../tools/admin/survey.js';
-import type { Endpoint } from '../../tools/net/access.js';
+import { formatAddress } from '../../parsers/address.js';
+import { count, field, parseInfo } from '../../parsers/info.js';
+import { openServer, type Target } from '../../admin/survey.js';
+import type { Endpoint } from '../../client/access.js';
 import { LOCALHOST } from '../../deploy/ports.js';
-import { diagnoseSentinels } from '../../tools/sentinel/diagnose.js';
-import { hasFlag, inspectSentinels, isSentinel, listedAddressOf } from '../../tools/sentinel/inspect.js';
-import { reachableAddressOf, type SentinelReport } from '../../tools/sentinel/inspect.js';
-import { sentinelsOf } from '../../tools/sentinel/local.js';
-import type { Status } from '../cluster/status-report.js';
-import { printable } from '../key-text.js';
-import type { Cell, Terminal } from '../terminal.js';
+import { diagnoseSentinels } from '../../admin/doctor/sentinels.js';
+import { hasFlag, inspectSentinels, isSentinel, listedAddressOf } from '../../deploy/running/sentinel-views.js';
+import { reachableAddressOf, type SentinelReport } from '../../deploy/running/sentinel-views.js';
+import { sentinelsOf } from '../../deploy/up/sentinels.js';
+import type { Status } from '../up/status-report.js';
+import { printable } from '../../terminal/key-text.js';
+import type { Cell, Terminal } from '../../terminal/terminal.js';
 
 /** What one sentinel says about one primary. `--json` prints these objects unchanged. */
 export interface SentinelRow {

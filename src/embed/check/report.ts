@@ -1,5 +1,5 @@
 /** The report of the cluster check. `Report` is also its JSON form, which docs/reference/CLI.md describes. */
-import { counted } from '../../tools/user-error.js';
+import { counted } from '../../system/user-error.js';
 import { EXACTLY } from './accept-rule.js';
 import type { Advice } from './advice.js';
 import type { Kind, Severity } from './kinds.js';

@@ -4,7 +4,7 @@
  *
  * Where a node is optional, the default is the node that received the command.
  */
-import { formatAddress } from '../../client/address.js';
+import { formatAddress } from '../../parsers/address.js';
 import { FAULT_WORDS, type Fault, type WordRow, Words } from '../../faults/words.js';
 import { SextetError } from '../error.js';
 import type { EmbeddedServer } from '../in-process/server.js';

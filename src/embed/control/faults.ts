@@ -1,5 +1,5 @@
 /** Injects a `Fault` into in-process servers through their API, for the SEXTET command and for `sextet exec`. */
-import { formatAddress } from '../../client/address.js';
+import { formatAddress } from '../../parsers/address.js';
 import type { FaultsInForce } from '../../faults/describe.js';
 import type { Fault } from '../../faults/words.js';
 import { SextetError } from '../error.js';

@@ -1,10 +1,10 @@
 /** The data directory of a development server. */
 import { readdirSync, readFileSync, realpathSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { makeDirectory, syncPath, writeFilesSync } from '../../tools/durable-files.js';
+import { makeDirectory, syncPath, writeFilesSync } from '../../system/durable-files.js';
 import { asFileError } from '../../server/file-error.js';
-import { DEV_LOCK_FILE } from '../../tools/up/cluster-directory.js';
-import { isCode } from '../../tools/user-error.js';
+import { DEV_LOCK_FILE } from '../../deploy/directory/cluster-directory.js';
+import { isCode } from '../../system/user-error.js';
 import { SextetError } from '../error.js';
 import type { Settings } from './settings.js';
 

@@ -1,10 +1,10 @@
 /** The user's side of protocol.ts: joins the development server of a directory, and starts one if there is none. */
 import type { Socket } from 'node:net';
 import { isPortInUse } from '../../deploy/ports.js';
-import { Connection } from '../../tools/net/connection.js';
-import { connectToHolder } from '../../tools/running/named-lock.js';
+import { Connection } from '../../client/connection.js';
+import { connectToHolder } from '../../system/named-lock.js';
 import { hasService } from '../../deploy/redis-conf.js';
-import { until, within } from '../../tools/wait.js';
+import { until, within } from '../../system/wait.js';
 import { SextetError } from '../error.js';
 import { HOST } from '../ports.js';
 import { invalidOption } from '../validate.js';

@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { basename, dirname, join, resolve } from 'node:path';
 import { mayRead } from '../../server/permissions.js';
-import { DEFAULT_DEV_DIR, DEV_LOCK_FILE } from '../../tools/up/cluster-directory.js';
+import { DEFAULT_DEV_DIR, DEV_LOCK_FILE } from '../../deploy/directory/cluster-directory.js';
 
 const PROJECT_FILES = ['package.json', 'pyproject.toml', 'manage.py', 'go.mod', '.git'];
 

@@ -1,7 +1,7 @@
 /** Reads the warnings that a development server appends to its log. The server has no terminal of its own. */
 import { closeSync, fstatSync, openSync, readSync, statSync } from 'node:fs';
 import { realInterval } from '../../server/real-timers.js';
-import { isCode } from '../../tools/user-error.js';
+import { isCode } from '../../system/user-error.js';
 
 const POLL_INTERVAL_MS = 500;
 const MAX_READ_BYTES = 64 * 1024;

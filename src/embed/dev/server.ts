@@ -5,13 +5,13 @@
 import { createHash } from 'node:crypto';
 import { statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { writeFilesSync } from '../../tools/durable-files.js';
+import { writeFilesSync } from '../../system/durable-files.js';
 import { takeLock } from '../../server/lock/file-lock.js';
 import { freePortsAmong } from '../../server/net/port-probe.js';
 import { createRestEndpoint } from '../../deploy/rest-endpoint.js';
-import { claimDirectory } from '../../tools/running/directory-claim.js';
-import { acquireLock } from '../../tools/running/named-lock.js';
-import { until } from '../../tools/wait.js';
+import { claimDirectory } from '../../deploy/running/directory-claim.js';
+import { acquireLock } from '../../system/named-lock.js';
+import { until } from '../../system/wait.js';
 import { anywhereFrom, findPort } from '../../deploy/ports.js';
 import { FILES, readSettings, type StoredSettings } from './directory.js';
 import { lockNameOf, REQUEST_VARIABLE, type StartRequest } from './protocol.js';

@@ -2,12 +2,12 @@
  * A cluster inside the test process. Its nodes share only the process and a virtual clock, so the test can read their
  * state directly and partition the network between them.
  */
-import { type Fields, parseInfo } from '../../client/info.js';
+import { type Fields, parseInfo } from '../../parsers/info.js';
 import type { Timer } from '../../base/host.js';
 import { configFingerprint } from '../../gossip/text/fingerprint.js';
 import type { RealHost } from '../../server/real-host.js';
 import type { SlotRange } from '../../slots/slot-set.js';
-import type { Transport, TransportEvents } from '../../tools/net/client-host.js';
+import type { Transport, TransportEvents } from '../../client/client-host.js';
 import { TestCluster } from '../cluster.js';
 import type { TestClusterNode } from '../cluster-node.js';
 import type { CommandArgs } from '../connection.js';

@@ -24,7 +24,7 @@ import { type BusHost, openBusPort, openClientPorts } from '../../server/net/ope
 import { nodeBackend } from '../../server/rest/node-backend.js';
 import { openRestPort } from '../../server/rest/rest-port.js';
 import { Tls } from '../../server/tls/tls.js';
-import type { Transport, TransportEvents } from '../../tools/net/client-host.js';
+import type { Transport, TransportEvents } from '../../client/client-host.js';
 import { checkNextTick } from '../calls.js';
 import type { Findings } from '../check/findings.js';
 import { Inspector } from '../check/inspector.js';

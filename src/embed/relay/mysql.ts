@@ -2,7 +2,7 @@
  * Follows the client/server protocol of MySQL and MariaDB. A packet is a length of three bytes, a sequence number and
  * a payload. A command has the sequence number 0. Packets have no type, so a generator follows each reply's grammar.
  */
-import { counted } from '../../tools/user-error.js';
+import { counted } from '../../system/user-error.js';
 import { digestOf, Framer, type Protocol, type Request } from './protocol.js';
 
 export const HEADER_BYTES = 4;

@@ -4,7 +4,7 @@
  *
  * A request is a Query, or the messages of the extended protocol up to a Sync or Flush.
  */
-import { counted } from '../../tools/user-error.js';
+import { counted } from '../../system/user-error.js';
 import { digestOf, Framer, type Protocol, type Request } from './protocol.js';
 
 const HEADER_BYTES = 5;

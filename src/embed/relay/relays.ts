@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
 import { unintercepted } from '../../server/net/unintercepted.js';
 import { connectUnpatched } from '../../server/net/unpatched-connect.js';
-import { within } from '../../tools/wait.js';
+import { within } from '../../system/wait.js';
 import { apiCall, checkNextTick } from '../calls.js';
 import { SextetError } from '../error.js';
 import { HOST } from '../ports.js';

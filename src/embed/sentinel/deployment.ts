@@ -8,7 +8,7 @@ import { currentAddress, isConnected, type Primary } from '../../sentinel/model.
 import { explain } from '../../sentinel/operator/explain.js';
 import type { State } from '../../sentinel/state.js';
 import type { RealHost } from '../../server/real-host.js';
-import { within } from '../../tools/wait.js';
+import { within } from '../../system/wait.js';
 import { apiCall } from '../calls.js';
 import { acquireCertificates, type Certificates } from '../certificates.js';
 import { SextetError } from '../error.js';

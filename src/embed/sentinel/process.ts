@@ -13,7 +13,7 @@ import type { State } from '../../sentinel/state.js';
 import { openClientPorts } from '../../server/net/open-ports.js';
 import { REAL_SYSTEM } from '../../server/sentinel/system.js';
 import { Tls } from '../../server/tls/tls.js';
-import { pause } from '../../tools/wait.js';
+import { pause } from '../../system/wait.js';
 import { apiCall } from '../calls.js';
 import { type CommandArgs, checkCommand } from '../connection.js';
 import { decodeReply } from '../decode-reply.js';

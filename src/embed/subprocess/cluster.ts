@@ -4,14 +4,14 @@
  */
 import type { ServerCommand } from '../../deploy/spawn.js';
 import type { Timer } from '../../base/host.js';
-import type { NodeLine } from '../../client/cluster-nodes.js';
-import { fieldOf, type Fields, parseInfo } from '../../client/info.js';
-import { unlistedReplicasIn } from '../../client/listed-replicas.js';
+import type { NodeLine } from '../../parsers/cluster-nodes.js';
+import { fieldOf, type Fields, parseInfo } from '../../parsers/info.js';
+import { unlistedReplicasIn } from '../../parsers/listed-replicas.js';
 import { realInterval, realMonotonicMs } from '../../server/real-timers.js';
-import { REAL_HOST, type Transport, type TransportEvents } from '../../tools/net/client-host.js';
-import { formatRanges } from '../../tools/plan.js';
-import { parseView, type View } from '../../tools/topology.js';
-import { pause, within } from '../../tools/wait.js';
+import { REAL_HOST, type Transport, type TransportEvents } from '../../client/client-host.js';
+import { formatRanges } from '../../parsers/plan.js';
+import { parseView, type View } from '../../parsers/topology.js';
+import { pause, within } from '../../system/wait.js';
 import type { SlotRange } from '../../slots/slot-set.js';
 import { TestCluster } from '../cluster.js';
 import type { TestClusterNode } from '../cluster-node.js';

@@ -14,12 +14,12 @@ import { type NodeAction, NO_RUN_FAULTS, type Outcome, type RunFaults } from '..
 import type { NetworkView } from '../../faults/network.js';
 import { MARKS } from '../../faults/openers.js';
 import { readReport } from '../../server/faults/files.js';
-import { confirmedSync, send } from '../../tools/faults/channel.js';
-import { UserError } from '../../tools/user-error.js';
-import { Connection, type Login } from '../../tools/net/connection.js';
-import { isAlive, type NodeProcess, sendSignal, StartupError, whenReady } from '../../tools/up/launch.js';
-import { addressOfMember } from '../../tools/up/moved-nodes.js';
-import { within } from '../../tools/wait.js';
+import { confirmedSync, send } from '../../deploy/faults/channel.js';
+import { UserError } from '../../system/user-error.js';
+import { Connection, type Login } from '../../client/connection.js';
+import { isAlive, type NodeProcess, sendSignal, StartupError, whenReady } from '../../deploy/up/launch.js';
+import { addressOfMember } from '../../deploy/directory/moved-nodes.js';
+import { within } from '../../system/wait.js';
 import { type Reply, ReplyError } from '../../resp/reply-reader.js';
 import { SextetError } from '../error.js';
 import { type ApiConnection, type CommandArgs, type CommandRunner, wireArguments } from '../connection.js';

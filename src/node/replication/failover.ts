@@ -6,7 +6,7 @@
  *                                └──── ABORT, TIMEOUT ──────────────┴──── rejected ──▶ primary again
  */
 import { ERRORS } from '../../base/errors.js';
-import { formatAddress } from '../../client/address.js';
+import { formatAddress } from '../../parsers/address.js';
 import type { FailoverOptions } from '../../commands/replication/api.js';
 import type { Client } from '../client.js';
 import type { Node } from '../node.js';

@@ -1,6 +1,6 @@
 /** The proxy's view of the cluster: its nodes, and the owner of each slot. */
 import { crc16 } from '../../base/crc16.js';
-import { formatAddress, parseAddress, resolveUnknownHost } from '../../client/address.js';
+import { formatAddress, parseAddress, resolveUnknownHost } from '../../parsers/address.js';
 import { SLOT_COUNT } from '../../slots/slot-set.js';
 import type { NodeDescription } from '../routing/topology.js';
 

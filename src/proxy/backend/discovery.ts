@@ -5,7 +5,7 @@
  * view. A refresh runs every second, and more often while requests are failing.
  */
 import type { Host, Timer } from '../../base/host.js';
-import type { Address } from '../../client/address.js';
+import type { Address } from '../../parsers/address.js';
 import { ConnectionError, RespConnection } from '../../resp/connection.js';
 import { type Reply, ReplyError } from '../../resp/reply-parser.js';
 import { fieldsOf, listOf, textOf } from '../frames.js';

@@ -3,7 +3,7 @@
  * all primaries for sizes and counters, and the proxy's own values for its process and its clients.
  */
 import { SEXTET_VERSION } from '../../base/version.js';
-import { count, parseInfoSections, parsePairs } from '../../client/info.js';
+import { count, parseInfoSections, parsePairs } from '../../parsers/info.js';
 import type { ProxyClient } from '../clients/client.js';
 import { askWorkers, callAll, type Handler, replyOf, send, type Task } from '../clients/task.js';
 import { array, bulk, decode, integer, isError, textOf, verbatim } from '../frames.js';

@@ -7,8 +7,8 @@
  *    newer value over another connection, which the old request would overwrite.
  */
 import { ERRORS } from '../../base/errors.js';
-import { formatAddress } from '../../client/address.js';
-import { parseRedirect } from '../../client/redirect.js';
+import { formatAddress } from '../../parsers/address.js';
+import { parseRedirect } from '../../parsers/redirect.js';
 
 /** Why a request has no result. */
 export type Failure =

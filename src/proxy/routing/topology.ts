@@ -1,6 +1,6 @@
 /** The nodes of the cluster, as the proxy needs them. */
-import { type Address, formatAddress, resolveUnknownHost } from '../../client/address.js';
-import { type NodeLine, parseClusterNodes } from '../../client/cluster-nodes.js';
+import { type Address, formatAddress, resolveUnknownHost } from '../../parsers/address.js';
+import { type NodeLine, parseClusterNodes } from '../../parsers/cluster-nodes.js';
 
 export interface NodeDescription extends NodeLine {
   readonly hasFailed: boolean;

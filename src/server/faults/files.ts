@@ -1,5 +1,5 @@
 /**
- * The two files through which a launcher's node gets its faults (`follower.ts`, `src/tools/faults/channel.ts`).
+ * The two files through which a launcher's node gets its faults (`follower.ts`, `src/deploy/faults/channel.ts`).
  *
  *   sextet fault ──▶ faults.json ──▶ node ──▶ faults-applied.json ──▶ sextet fault, status, doctor
  *

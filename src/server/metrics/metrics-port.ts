@@ -5,7 +5,7 @@
  *    /livez     200 while the event loop runs
  *    /readyz    200 if the server can serve clients, otherwise 503 with the reason
  */
-import { type Fields, parseInfo } from '../../client/info.js';
+import { type Fields, parseInfo } from '../../parsers/info.js';
 import type { Server } from 'node:net';
 import { listenOn } from '../net/listeners.js';
 import type { ListenerDeps } from '../net/open-ports.js';

@@ -2,8 +2,8 @@
  * Converts INFO output to Prometheus' text format, with the metric names and labels of redis_exporter, so that existing
  * dashboards and alerts work. A field that a server does not report gives no metric.
  */
-import { inSyncNodesOf, isDurable } from '../../client/durability.js';
-import { type Fields, parseInfo, parsePairs } from '../../client/info.js';
+import { inSyncNodesOf, isDurable } from '../../parsers/durability.js';
+import { type Fields, parseInfo, parsePairs } from '../../parsers/info.js';
 import { SHARD_STATES } from '../../gossip/durable/report.js';
 import { COUNTERS, GAUGES } from './metric-names.js';
 

@@ -6,7 +6,7 @@
  * does not listen on a wildcard address, because that triggers the firewall prompt.
  */
 import { connect, createServer } from 'node:net';
-import type { Address } from '../../client/address.js';
+import type { Address } from '../../parsers/address.js';
 import { realImmediate } from '../real-timers.js';
 import { connectUnpatched } from './unpatched-connect.js';
 

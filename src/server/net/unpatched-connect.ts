@@ -6,7 +6,7 @@
  * bytes are its evidence.
  */
 import { once } from 'node:events';
-import type { Address } from '../../client/address.js';
+import type { Address } from '../../parsers/address.js';
 import { loadBuiltin } from '../builtin.js';
 
 /** A socket that has connected to itself has found no listener. */

@@ -2,7 +2,7 @@
 import { readFileSync, realpathSync } from 'node:fs';
 import { splitArguments } from '../../base/quoting.js';
 import { decodeText } from '../../base/text.js';
-import { type Address, parseAddress } from '../../client/address.js';
+import { type Address, parseAddress } from '../../parsers/address.js';
 import { linesOf } from '../../node/config/file/text.js';
 import { applySetting, findSetting, SETTINGS, type Settings } from '../../proxy/settings.js';
 import { asFileError } from '../file-error.js';

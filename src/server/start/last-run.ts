@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { manifestName, parseManifest, partsToLoad } from '../../persistence/aof/manifest.js';
 
 export const LAST_RUN_FILE = 'last-run.json';
-/** See `src/tools/up/recovery/pending-start.ts`. */
+/** See `src/deploy/recovery/pending-start.ts`. */
 export const PENDING_START_FILE = 'pending-start.json';
 
 /** In 0.3.0 the launcher wrote the record, and only at a start or a stop. Such a record has no `ids`. */

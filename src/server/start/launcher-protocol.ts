@@ -1,5 +1,5 @@
 /**
- * The protocol between a launcher (`src/tools/up/launch.ts`) and its nodes (`launcher.ts`): an environment variable,
+ * The protocol between a launcher (`src/deploy/up/launch.ts`) and its nodes (`launcher.ts`): an environment variable,
  * one message on stdin, and file names.
  */
 

@@ -7,8 +7,8 @@
  *                                          └───┘ CLUSTERDOWN, TRYAGAIN, LOADING …: retry after a delay
  *   timeout or disconnect ──▶ the result of a write is unknown, so its key is not written again
  */
-import { type Address, formatAddress, parseAddress } from '../../client/address.js';
-import { parseRedirect } from '../../client/redirect.js';
+import { type Address, formatAddress, parseAddress } from '../../parsers/address.js';
+import { parseRedirect } from '../../parsers/redirect.js';
 import { Random } from '../random.js';
 import { type Reply, ReplyError } from '../../resp/reply-reader.js';
 import type { Endpoint } from '../simulation/endpoint.js';

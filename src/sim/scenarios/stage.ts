@@ -8,7 +8,7 @@
  *
  * The invariants in `invariants/` are checked throughout, and a violation stops the simulation.
  */
-import { parseRedirect } from '../../client/redirect.js';
+import { parseRedirect } from '../../parsers/redirect.js';
 import { BUILTIN_MODULES } from '../../modules/builtin.js';
 import { Ledger } from '../clients/ledger.js';
 import { SlotMigrator } from '../clients/slot-migrator.js';

@@ -3,10 +3,10 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
-import { unmetOptions } from '../../../src/cli/cluster/running-options.js';
+import { unmetOptions } from '../../../src/cli/up/running-options.js';
 import { parseOptions } from '../../../src/cli/command-line.js';
-import { upCommand } from '../../../src/cli/up.js';
-import { ClusterDirectory } from '../../../src/tools/up/cluster-directory.js';
+import { upCommand } from '../../../src/cli/up/up.js';
+import { ClusterDirectory } from '../../../src/deploy/directory/cluster-directory.js';
 
 const dir = new ClusterDirectory(mkdtempSync(join(tmpdir(), 'sextet-running-')));
 const members = [1, 2, 3].map((n) => ({ name: `node-${n}`, port: 7000 + n }));

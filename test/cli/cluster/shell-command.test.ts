@@ -3,8 +3,8 @@ import { mkdirSync, mkdtempSync, realpathSync, rmSync, symlinkSync, writeFileSyn
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { formatCommand, invocationDir } from '../../../src/cli/cluster/shell-command.js';
-import { shellQuote } from '../../../src/tools/shell-quote.js';
+import { formatCommand, invocationDir } from '../../../src/cli/up/shell-command.js';
+import { shellQuote } from '../../../src/system/shell-quote.js';
 
 const onPosix = test.skipIf(process.platform === 'win32');
 

@@ -1,8 +1,8 @@
 /** Tests the lines that `status --watch` writes to a pipe. */
 import { expect, test } from 'vitest';
-import { changedLines } from '../../../src/cli/cluster/watch.js';
-import type { Status } from '../../../src/cli/cluster/status-report.js';
-import { parseView } from '../../../src/tools/topology.js';
+import { changedLines } from '../../../src/cli/up/watch.js';
+import type { Status } from '../../../src/cli/up/status-report.js';
+import { parseView } from '../../../src/parsers/topology.js';
 
 const [A, B] = ['a', 'b'].map((letter) => letter.repeat(40)) as [string, string];
 

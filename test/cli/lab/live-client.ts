@@ -1,6 +1,6 @@
 /** A minimal client for the lab's live API. It stands in for the browser and records the raw events. */
-import { type LiveListener, LiveBackend } from '../../../src/lab/live-backend.js';
-import type { Mark, Scenario } from '../../../src/sim/playback/types.js';
+import { type LiveListener, LiveBackend } from '../../../src/learn/lab/live-backend.js';
+import type { Mark, Scenario } from '../../../src/learn/playback/types.js';
 
 const PLOT: Scenario = {
   seed: 1,

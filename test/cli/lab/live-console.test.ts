@@ -1,9 +1,9 @@
 /** The consoles of the live page, from the page's backend over HTTP to the nodes of a cluster with a password. */
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
-import { LiveApi } from '../../../src/cli/lab/live-api.js';
-import { PageServer } from '../../../src/cli/lab/page-server.js';
-import { startCluster } from '../../../src/embed/start.js';
-import { Watch } from '../../../src/tools/watch/watch.js';
+import { LiveApi } from '../../../src/learn/lab-server/live-api.js';
+import { PageServer } from '../../../src/learn/lab-server/page-server.js';
+import { startCluster } from '../../../src/package/start.js';
+import { Watch } from '../../../src/learn/live/watch.js';
 import { Client } from '../../support/client.mjs';
 import { openLive } from './live-client.js';
 

@@ -1,8 +1,8 @@
 /** Tests the lab's live mode end to end: fake Redis nodes, the HTTP API and the page's client code. */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { LiveApi } from '../../../src/cli/lab/live-api.js';
-import { PageServer } from '../../../src/cli/lab/page-server.js';
-import { Watch } from '../../../src/tools/watch/watch.js';
+import { LiveApi } from '../../../src/learn/lab-server/live-api.js';
+import { PageServer } from '../../../src/learn/lab-server/page-server.js';
+import { Watch } from '../../../src/learn/live/watch.js';
 import { closeServers, serve } from '../../tools/mock-server.js';
 import { JSON_TYPE, marksUntil, openLive, post } from './live-client.js';
 

@@ -4,8 +4,8 @@ import { type IncomingMessage, type RequestOptions, request } from 'node:http';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { browserCommand } from '../../../src/cli/lab/browser.js';
-import { PageServer } from '../../../src/cli/lab/page-server.js';
+import { browserCommand } from '../../../src/learn/lab-server/browser.js';
+import { PageServer } from '../../../src/learn/lab-server/page-server.js';
 
 let tempDir: string;
 let address: URL;

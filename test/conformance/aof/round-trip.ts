@@ -8,10 +8,10 @@ import { spawnSync } from 'node:child_process';
 import { cpSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { checkAof, checkAofCommand } from '../../../src/cli/aof/check-aof.js';
+import { checkAof, checkAofCommand } from '../../../src/cli/datafiles/check-aof.js';
 import { parseOptions } from '../../../src/cli/command-line.js';
-import { printableBytes } from '../../../src/cli/key-text.js';
-import { Terminal } from '../../../src/cli/terminal.js';
+import { printableBytes } from '../../../src/terminal/key-text.js';
+import { Terminal } from '../../../src/terminal/terminal.js';
 import { AofWriter } from '../../../src/persistence/aof/aof-writer.js';
 import {
   EMPTY_MANIFEST,

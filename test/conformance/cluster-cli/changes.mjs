@@ -2,7 +2,7 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { certify, makeAuthority } from '../../../src/tools/tls/certificates.ts';
+import { certify, makeAuthority } from '../../../src/deploy/tls/certificates.ts';
 import { freePort } from '../../support/launcher.mjs';
 
 /** A key in slot 0. */

@@ -7,8 +7,8 @@
  * Prints the total and worst error per encoding, then the overall error. Fails if a total is off by more than 1 %.
  */
 import { join } from 'node:path';
-import { totalRedisMemory, RdbStats } from '../../../src/cli/rdb/rdb-stats.js';
-import { RdbFile, type RdbKey } from '../../../src/tools/rdb/rdb-file.js';
+import { totalRedisMemory, RdbStats } from '../../../src/cli/datafiles/rdb-stats.js';
+import { RdbFile, type RdbKey } from '../../../src/datafiles/rdb-file.js';
 import { seeded } from '../../golden/seeded.mjs';
 import { printSummary } from '../../support/checks.mjs';
 import { removeDir, randomCommands, makeTempDir, withRealServer } from './real.js';

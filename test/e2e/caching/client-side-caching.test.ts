@@ -8,7 +8,7 @@ import { promisify } from 'node:util';
 import { Redis } from 'ioredis';
 import { BasicPooledClientSideCache, createCluster } from 'redis';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { until } from '../../../src/tools/wait.js';
+import { until } from '../../../src/system/wait.js';
 import { type SixProcesses, startSixProcesses } from '../six-processes.js';
 import { needProgram, PYTHON } from '../../support/programs.mjs';
 

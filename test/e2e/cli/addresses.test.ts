@@ -7,19 +7,19 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { parseCommandLine } from '../../../src/cli/command-line.js';
-import { SERVER_OPTIONS } from '../../../src/cli/endpoints.js';
+import { SERVER_OPTIONS } from '../../../src/terminal/endpoints.js';
 import { configOf } from '../../../src/cli/proxy/proxy.js';
 import { resolveServer } from '../../../src/cli/servers.js';
 import { SUBCOMMANDS } from '../../../src/cli/subcommands.js';
-import { Terminal } from '../../../src/cli/terminal.js';
+import { Terminal } from '../../../src/terminal/terminal.js';
 import { DevClient } from '../../../src/embed/dev/client.js';
-import { ClusterDirectory } from '../../../src/tools/up/cluster-directory.js';
+import { ClusterDirectory } from '../../../src/deploy/directory/cluster-directory.js';
 import { FakeStream } from '../../cli/fake-stream.js';
 import { freePort, startServer } from '../../support/launcher.mjs';
 import { closeServers, serve } from '../../tools/mock-server.js';
 import { CLI_PATH, ROOT, RunningProcess } from './cli-runner.js';
 
-vi.mock('../../../src/cli/cluster/stop-request.js', async () => (await import('./mocks.js')).stopRequest());
+vi.mock('../../../src/terminal/stop-request.js', async () => (await import('./mocks.js')).stopRequest());
 vi.mock('../../../src/deploy/ports.js', async (original) => (await import('./mocks.js')).ports(original));
 
 const temp = mkdtempSync(join(tmpdir(), 'sextet-addresses-'));

@@ -2,9 +2,9 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, expect, onTestFinished, test } from 'vitest';
-import { prepareEpochs } from '../../../src/tools/admin/handoff.js';
-import { findNode, requireReachable } from '../../../src/tools/admin/operations.js';
-import { withSurvey } from '../../../src/tools/admin/survey.js';
+import { prepareEpochs } from '../../../src/admin/handoff.js';
+import { findNode, requireReachable } from '../../../src/admin/operations.js';
+import { withSurvey } from '../../../src/admin/survey.js';
 import { callOnce } from '../../support/client.mjs';
 import { formCluster } from '../../support/cluster.mjs';
 import { type Server, startServer, stopAll } from '../../support/launcher.mjs';

@@ -4,7 +4,7 @@
  */
 import { createServer } from 'node:net';
 import { expect, test } from 'vitest';
-import { ClusterDirectory } from '../../../src/tools/up/cluster-directory.js';
+import { ClusterDirectory } from '../../../src/deploy/directory/cluster-directory.js';
 import { reservePorts } from '../../conformance/up/workspace.mjs';
 import { some } from '../../support/tries.js';
 import { CliRunner } from './cli-runner.js';

@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { startSentinel, startServer } from '../../../src/embed/start.js';
+import { startSentinel, startServer } from '../../../src/package/start.js';
 import { runCli, startCli } from '../../conformance/copy/deployments.mjs';
 
 test('a follower reads a Sentinel group over TLS with a password, through a failover', async () => {

@@ -1,15 +1,15 @@
-/** Copying an AOF. Groups are tiny here, so that a small file takes every path of src/tools/copy/aof/copy.ts. */
+/** Copying an AOF. Groups are tiny here, so that a small file takes every path of src/copy/aof/copy.ts. */
 import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, expect, onTestFinished, test } from 'vitest';
-import { locationOf, NO_SETTINGS, parseServer } from '../../../src/cli/endpoints.js';
+import { locationOf, NO_SETTINGS, parseServer } from '../../../src/terminal/endpoints.js';
 import { Glob } from '../../../src/base/glob.js';
-import { AofCopy } from '../../../src/tools/copy/aof/copy.js';
-import { encodeCommand } from '../../../src/tools/net/batch.js';
-import { withDeployment } from '../../../src/tools/net/deployment.js';
-import { type Job, Report, selectionOf } from '../../../src/tools/copy/job.js';
-import { Transfer } from '../../../src/tools/copy/transfer.js';
+import { AofCopy } from '../../../src/copy/aof/copy.js';
+import { encodeCommand } from '../../../src/client/batch.js';
+import { withDeployment } from '../../../src/client/deployment.js';
+import { type Job, Report, selectionOf } from '../../../src/copy/job.js';
+import { Transfer } from '../../../src/copy/transfer.js';
 import { differences, FAR, readAll, seed } from '../../conformance/copy/data.mjs';
 import { ask, startCli, startDeployment } from '../../conformance/copy/deployments.mjs';
 import { PROJECT } from '../../support/launcher.mjs';

@@ -7,7 +7,7 @@ import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 
 import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { provideCertificates } from '../../../src/tools/tls/local.js';
+import { provideCertificates } from '../../../src/deploy/tls/local.js';
 import { reservePorts } from '../../conformance/up/workspace.mjs';
 import { seeded } from '../../golden/seeded.mjs';
 import { LONG } from '../../support/tries.js';

@@ -9,14 +9,14 @@ import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
 import { parseCommandLine } from '../../../src/cli/command-line.js';
 import { configOf } from '../../../src/cli/proxy/proxy.js';
 import { SUBCOMMANDS } from '../../../src/cli/subcommands.js';
-import { Terminal } from '../../../src/cli/terminal.js';
+import { Terminal } from '../../../src/terminal/terminal.js';
 import { DevClient } from '../../../src/embed/dev/client.js';
-import { UserError } from '../../../src/tools/user-error.js';
+import { UserError } from '../../../src/system/user-error.js';
 import { FakeStream } from '../../cli/fake-stream.js';
 import { startServer } from '../../support/launcher.mjs';
 import { CLI_PATH, ENVIRONMENT, ROOT, RunningProcess } from './cli-runner.js';
 
-vi.mock('../../../src/cli/cluster/stop-request.js', async () => (await import('./mocks.js')).stopRequest());
+vi.mock('../../../src/terminal/stop-request.js', async () => (await import('./mocks.js')).stopRequest());
 vi.mock('../../../src/deploy/ports.js', async (original) => (await import('./mocks.js')).ports(original));
 
 const [temp, cwd] = [realpathSync(mkdtempSync(join(tmpdir(), 'sextet-directories-'))), process.cwd()];

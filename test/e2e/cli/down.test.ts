@@ -2,9 +2,9 @@
 import { existsSync, mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { deleteDeployment, stopDeployment } from '../../../src/tools/running/down.js';
-import { ClusterDirectory } from '../../../src/tools/up/cluster-directory.js';
-import { isAlive } from '../../../src/tools/up/launch.js';
+import { deleteDeployment, stopDeployment } from '../../../src/deploy/running/down.js';
+import { ClusterDirectory } from '../../../src/deploy/directory/cluster-directory.js';
+import { isAlive } from '../../../src/deploy/up/launch.js';
 import { callOnce } from '../../support/client.mjs';
 import { LONG, some } from '../../support/tries.js';
 import { CliRunner } from './cli-runner.js';

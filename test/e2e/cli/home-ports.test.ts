@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { cpSync, existsSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { expect, test } from 'vitest';
-import { ClusterDirectory } from '../../../src/tools/up/cluster-directory.js';
+import { ClusterDirectory } from '../../../src/deploy/directory/cluster-directory.js';
 import { reservePorts } from '../../conformance/up/workspace.mjs';
 import { callOnce } from '../../support/client.mjs';
 import { CliRunner, type RunResult } from './cli-runner.js';

@@ -1,14 +1,14 @@
 /** The steps of the live page's browser test, with the page's own text functions in place of a browser. */
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
-import { merged, sentenceOf } from '../../../src/lab/page/inspect/sentence.js';
-import { clockText } from '../../../src/lab/page/live/clock.js';
-import { faultsIn, partitionOf } from '../../../src/lab/page/controls/faults.js';
-import { badgesOf } from '../../../src/lab/page/stage/badges.js';
-import { roleOf } from '../../../src/lab/page/stage/node-text.js';
-import { slotCount } from '../../../src/lab/page/stage/owners.js';
+import { merged, sentenceOf } from '../../../src/learn/lab/page/inspect/sentence.js';
+import { clockText } from '../../../src/learn/lab/page/live/clock.js';
+import { faultsIn, partitionOf } from '../../../src/learn/lab/page/controls/faults.js';
+import { badgesOf } from '../../../src/learn/lab/page/stage/badges.js';
+import { roleOf } from '../../../src/learn/lab/page/stage/node-text.js';
+import { slotCount } from '../../../src/learn/lab/page/stage/owners.js';
 import { readRequest } from '../../../src/server/faults/files.js';
-import type { Snapshot, View } from '../../../src/sim/playback/types.js';
+import type { Snapshot, View } from '../../../src/learn/playback/types.js';
 import { openLive } from '../../cli/lab/live-client.js';
 import { failover, grow, loseMajority, stall, Story, type Viewer } from '../lab/live-story.js';
 import { isWindows } from './cli-runner.js';

@@ -1,7 +1,7 @@
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { isAlive } from '../../../src/tools/up/launch.js';
+import { isAlive } from '../../../src/deploy/up/launch.js';
 import { callOnce } from '../../support/client.mjs';
 import { LONG } from '../../support/tries.js';
 import { CliRunner } from './cli-runner.js';

@@ -1,8 +1,8 @@
 /** `sextet node` under a detached and a foreground `sextet up`. */
 import { expect, test } from 'vitest';
-import { isPaused } from '../../../src/tools/running/processes.js';
-import { ClusterDirectory } from '../../../src/tools/up/cluster-directory.js';
-import { isAlive } from '../../../src/tools/up/launch.js';
+import { isPaused } from '../../../src/system/processes.js';
+import { ClusterDirectory } from '../../../src/deploy/directory/cluster-directory.js';
+import { isAlive } from '../../../src/deploy/up/launch.js';
 import { callOnce } from '../../support/client.mjs';
 import { LONG } from '../../support/tries.js';
 import { CliRunner, isWindows } from './cli-runner.js';

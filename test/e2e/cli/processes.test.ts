@@ -5,7 +5,7 @@ import { parseEnv } from 'node:util';
 import { describe, expect, test } from 'vitest';
 import { parseCommandLine } from '../../../src/cli/command-line.js';
 import { resolveServer } from '../../../src/cli/servers.js';
-import { isAlive } from '../../../src/tools/up/launch.js';
+import { isAlive } from '../../../src/deploy/up/launch.js';
 import { CLI_PATH, isWindows, ROOT } from './cli-runner.js';
 import { Project } from './project.js';
 

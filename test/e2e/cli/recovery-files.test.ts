@@ -18,10 +18,10 @@ import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { serverCommand } from '../../../src/deploy/spawn.js';
 import { DumpGuard } from '../../../src/server/start/dump-guard.js';
 import { accessOf, aofFilesIn, fingerprintOf, stampOf } from '../../../src/server/start/last-run.js';
-import { ClusterDirectory } from '../../../src/tools/up/cluster-directory.js';
-import { recoverData } from '../../../src/tools/up/recovery/data.js';
-import { relocateNodes, restoreNodesConfs, savedViews } from '../../../src/tools/up/recovery/nodes-conf.js';
-import { regroupNodes } from '../../../src/tools/up/recovery/regroup.js';
+import { ClusterDirectory } from '../../../src/deploy/directory/cluster-directory.js';
+import { recoverData } from '../../../src/deploy/recovery/data.js';
+import { relocateNodes, restoreNodesConfs, savedViews } from '../../../src/deploy/recovery/nodes-conf.js';
+import { regroupNodes } from '../../../src/deploy/recovery/regroup.js';
 import { freePort } from '../../support/ports.mjs';
 
 const IDS = ['a'.repeat(40), 'b'.repeat(40)];

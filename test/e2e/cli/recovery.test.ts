@@ -4,8 +4,8 @@ import { cpSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { isAlive } from '../../../src/tools/up/launch.js';
-import { until } from '../../../src/tools/wait.js';
+import { isAlive } from '../../../src/deploy/up/launch.js';
+import { until } from '../../../src/system/wait.js';
 import { ENVIRONMENT, isWindows, ROOT, RunningProcess, CliRunner, CLI_PATH } from './cli-runner.js';
 
 const cli = new CliRunner();

@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createServer } from 'node:tls';
 import { afterAll, afterEach, expect, test, vi } from 'vitest';
-import { certify, makeAuthority } from '../../../src/tools/tls/certificates.js';
+import { certify, makeAuthority } from '../../../src/deploy/tls/certificates.js';
 import { callOnce } from '../../support/client.mjs';
 import { freePort, startServer, stopAll } from '../../support/launcher.mjs';
 import { closeServers, serve } from '../../tools/mock-server.js';

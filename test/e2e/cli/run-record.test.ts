@@ -5,8 +5,8 @@ import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { serverCommand } from '../../../src/deploy/spawn.js';
 import { fingerprintOf } from '../../../src/server/start/last-run.js';
-import { ClusterDirectory } from '../../../src/tools/up/cluster-directory.js';
-import { shutDown, startNode, whenReady } from '../../../src/tools/up/launch.js';
+import { ClusterDirectory } from '../../../src/deploy/directory/cluster-directory.js';
+import { shutDown, startNode, whenReady } from '../../../src/deploy/up/launch.js';
 import { freePort } from '../../support/ports.mjs';
 
 /** Copies the record at each of its syncs, and that copy when dump.rdb is replaced. */

@@ -1,10 +1,10 @@
 /** Tests what the Lua function of a redis-shake file can use, in the temporary server that runs it. */
 import { join } from 'node:path';
 import { expect, test, vi } from 'vitest';
-import { Report } from '../../../src/tools/copy/job.js';
-import { ShakeFunction } from '../../../src/tools/copy/shake/rules.js';
-import { withTemporaryServer } from '../../../src/tools/copy/temporary-server.js';
-import { withDeployment } from '../../../src/tools/net/deployment.js';
+import { Report } from '../../../src/copy/job.js';
+import { ShakeFunction } from '../../../src/copy/shake/rules.js';
+import { withTemporaryServer } from '../../../src/copy/temporary-server.js';
+import { withDeployment } from '../../../src/client/deployment.js';
 
 const ROOT = join(import.meta.dirname, '..', '..', '..');
 const COMMAND = { database: 0, args: ['SET', 'k', 'v'].map((arg) => Buffer.from(arg)), value: null };

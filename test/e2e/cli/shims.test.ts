@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, onTestFinished, test } from 'vitest';
 import { GENERATED_HEADER } from '../../../src/server/start/home.js';
-import { certify, makeAuthority } from '../../../src/tools/tls/certificates.js';
+import { certify, makeAuthority } from '../../../src/deploy/tls/certificates.js';
 import { callOnce } from '../../support/client.mjs';
 import { freePort, PROJECT, startServer } from '../../support/launcher.mjs';
 

@@ -2,7 +2,7 @@
 import { existsSync, readFileSync, renameSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
-import { isAlive, sendSignal } from '../../../src/tools/up/launch.js';
+import { isAlive, sendSignal } from '../../../src/deploy/up/launch.js';
 import { callOnce } from '../../support/client.mjs';
 import { until } from '../../support/until.mjs';
 import { CliRunner, isWindows } from './cli-runner.js';

@@ -2,7 +2,7 @@
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { isAlive } from '../../../src/tools/up/launch.js';
+import { isAlive } from '../../../src/deploy/up/launch.js';
 import { until } from '../../support/until.mjs';
 import { CLI_PATH, CliRunner, ENVIRONMENT, RunningProcess } from './cli-runner.js';
 

@@ -3,7 +3,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Cluster } from 'ioredis';
 import { expect, test } from 'vitest';
-import { isAlive } from '../../../src/tools/up/launch.js';
+import { isAlive } from '../../../src/deploy/up/launch.js';
 import { isWindows, CliRunner } from './cli-runner.js';
 
 const cli = new CliRunner();

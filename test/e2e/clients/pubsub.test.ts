@@ -5,7 +5,7 @@
 import { Cluster, Redis } from 'ioredis';
 import { createClient } from 'redis';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { until } from '../../../src/tools/wait.js';
+import { until } from '../../../src/system/wait.js';
 import { connectNodeRedis } from './node-redis.js';
 import { type SixProcesses, startSixProcesses } from '../six-processes.js';
 

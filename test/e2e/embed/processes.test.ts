@@ -7,8 +7,8 @@ import { createInterface } from 'node:readline';
 import { Redis } from 'ioredis';
 import { expect, onTestFinished, test } from 'vitest';
 import type * as api from '../../../src/embed/public.js';
-import { isAlive } from '../../../src/tools/up/launch.js';
-import { until } from '../../../src/tools/wait.js';
+import { isAlive } from '../../../src/deploy/up/launch.js';
+import { until } from '../../../src/system/wait.js';
 import { expectListed } from '../../embed/listed.js';
 import { LONG } from '../../support/tries.js';
 

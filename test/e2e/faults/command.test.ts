@@ -3,7 +3,7 @@ import { spawnSync } from 'node:child_process';
 import { chownSync, readdirSync, readFileSync, utimesSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { listeningPortsOf } from '../../../src/tools/running/listeners.js';
+import { listeningPortsOf } from '../../../src/deploy/running/listeners.js';
 import { callOnce } from '../../support/client.mjs';
 import { mayUse } from '../../support/programs.mjs';
 import { CLI_PATH, ENVIRONMENT } from '../cli/cli-runner.js';

@@ -2,7 +2,7 @@
 import { once } from 'node:events';
 import { connect } from 'node:net';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
-import { type NodeLine, parseClusterNodes } from '../../../src/client/cluster-nodes.js';
+import { type NodeLine, parseClusterNodes } from '../../../src/parsers/cluster-nodes.js';
 import { keySlot } from '../../../src/slots/key-slot.js';
 import { callOnce } from '../../support/client.mjs';
 import { encode } from '../../support/resp.mjs';

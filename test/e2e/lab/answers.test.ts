@@ -1,8 +1,8 @@
 /** Students who are wrong at first, in a browser. test/lab/every-answer.test.ts tries all answers without one. */
 import type { Page } from 'playwright-core';
 import { afterEach, expect, test } from 'vitest';
-import { LESSONS } from '../../../src/sim/lessons/table.js';
-import { linkOf } from '../../../src/sim/playback/link.js';
+import { LESSONS } from '../../../src/learn/lessons/table.js';
+import { linkOf } from '../../../src/learn/playback/link.js';
 import { LessonDriver } from '../../sim/lessons/lesson-driver.js';
 import { button, inBrowser, node, press } from './gestures.js';
 

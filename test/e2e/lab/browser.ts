@@ -6,7 +6,7 @@ import { cpSync, existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type Browser, type BrowserContextOptions, chromium, type Page } from 'playwright-core';
-import { PageServer } from '../../../src/cli/lab/page-server.js';
+import { PageServer } from '../../../src/learn/lab-server/page-server.js';
 
 const ROOT = join(import.meta.dirname, '..', '..', '..');
 const PROGRAMS = ['/usr/bin/chromium', '/usr/bin/chromium-browser', '/usr/bin/google-chrome'];

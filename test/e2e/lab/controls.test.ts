@@ -1,7 +1,7 @@
 /** Users who double-click, hold a key down, or enter a value that the lab refuses. */
 import type { Page } from 'playwright-core';
 import { afterEach, expect, test } from 'vitest';
-import { readLink } from '../../../src/sim/playback/link.js';
+import { readLink } from '../../../src/learn/playback/link.js';
 import { button, inBrowser, node, press, shared } from './gestures.js';
 
 async function actionsOf(page: Page): Promise<string[]> {

@@ -1,6 +1,6 @@
 /** Edits an exercise's code in the ways in which people lose work. */
 import { afterEach, expect, test } from 'vitest';
-import { findExercise } from '../../../src/sim/exercises/catalogue.js';
+import { findExercise } from '../../../src/learn/exercises/catalogue.js';
 import { codeIn, editor, replaceCode, verdict } from './editor.js';
 import { button, inBrowser, press } from './gestures.js';
 

@@ -2,9 +2,9 @@
 import type { Locator, Page } from 'playwright-core';
 import { preview } from 'vite';
 import { afterEach, expect, onTestFinished, test } from 'vitest';
-import { MAX_CALL_MS } from '../../../src/lab/grader.js';
-import { EXERCISES } from '../../../src/sim/exercises/catalogue.js';
-import { SOLUTIONS } from '../../../src/sim/exercises/solutions.js';
+import { MAX_CALL_MS } from '../../../src/learn/lab/grader.js';
+import { EXERCISES } from '../../../src/learn/exercises/catalogue.js';
+import { SOLUTIONS } from '../../../src/learn/exercises/solutions.js';
 import { delayFormation } from '../../sim/exercises/answers.js';
 import { SYNTAX_ERRORS } from '../../sim/exercises/syntax-errors.js';
 import { codeIn, editor, replaceCode, verdict } from './editor.js';

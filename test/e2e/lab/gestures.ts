@@ -5,11 +5,11 @@
 import type { Locator, Page } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, describe, expect } from 'vitest';
 import { compileLua } from '../../../src/server/lua-module.js';
-import { LESSONS } from '../../../src/sim/lessons/table.js';
-import { readLink } from '../../../src/sim/playback/link.js';
-import { Playback } from '../../../src/sim/playback/playback.js';
-import { SERVICES } from '../../../src/sim/playback/services/all.js';
-import type { Scenario } from '../../../src/sim/playback/types.js';
+import { LESSONS } from '../../../src/learn/lessons/table.js';
+import { readLink } from '../../../src/learn/playback/link.js';
+import { Playback } from '../../../src/learn/playback/playback.js';
+import { SERVICES } from '../../../src/learn/playback/services/all.js';
+import type { Scenario } from '../../../src/learn/playback/types.js';
 import { browserPath, LabBrowser } from './browser.js';
 
 /** Defines a suite that shares one browser. A test fails if the page logs a message or an error. */

@@ -1,8 +1,8 @@
 /** Confirms with real fonts and styles what test/lab/scenes.test.ts computes: no step of a lesson has an overlap. */
 import { afterEach, describe, expect, test } from 'vitest';
-import { askedAt } from '../../../src/lab/page/story/progress.js';
-import { LESSONS } from '../../../src/sim/lessons/table.js';
-import { linkOf } from '../../../src/sim/playback/link.js';
+import { askedAt } from '../../../src/learn/lab/page/story/progress.js';
+import { LESSONS } from '../../../src/learn/lessons/table.js';
+import { linkOf } from '../../../src/learn/playback/link.js';
 import { LAPTOP, PHONE, stageSizesOf, stepsOf } from '../../lab/lesson-steps.js';
 import { some } from '../../support/tries.js';
 import { button, inBrowser, press } from './gestures.js';

@@ -2,8 +2,8 @@
 import type { Page } from 'playwright-core';
 import { beforeAll, expect, test } from 'vitest';
 import { labSizes } from '../../../scripts/lab-sizes.mjs';
-import type { Action } from '../../../src/sim/playback/types.js';
-import { LESSONS } from '../../../src/sim/lessons/table.js';
+import type { Action } from '../../../src/learn/playback/types.js';
+import { LESSONS } from '../../../src/learn/lessons/table.js';
 import { LessonDriver } from '../../sim/lessons/lesson-driver.js';
 import { button, expectSameUnderNode, inBrowser, node, press } from './gestures.js';
 import { CLIPPED, OVERLAPS } from './measurements.js';

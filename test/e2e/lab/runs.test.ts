@@ -4,9 +4,9 @@
  */
 import type { Page } from 'playwright-core';
 import { beforeAll, expect, test } from 'vitest';
-import { THREE_PRIMARIES } from '../../../src/sim/lessons/helpers.js';
-import { linkOf } from '../../../src/sim/playback/link.js';
-import type { Scenario, Step } from '../../../src/sim/playback/types.js';
+import { THREE_PRIMARIES } from '../../../src/learn/lessons/helpers.js';
+import { linkOf } from '../../../src/learn/playback/link.js';
+import type { Scenario, Step } from '../../../src/learn/playback/types.js';
 import { seeds } from '../../support/tries.js';
 import { expectSameUnderNode, follow, inBrowser, moment, press, underNode } from './gestures.js';
 

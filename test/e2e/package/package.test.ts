@@ -15,7 +15,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { readApi } from '../../../scripts/api-docs.mjs';
 import { readManual } from '../../../scripts/manual.mjs';
-import { Connection } from '../../../src/tools/net/connection.js';
+import { Connection } from '../../../src/client/connection.js';
 import { LONG } from '../../support/tries.js';
 import { freePort } from '../../support/launcher.mjs';
 import { projectWithSextet, run } from './installed.js';

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { Cluster } from 'ioredis';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { until } from '../../../src/tools/wait.js';
+import { until } from '../../../src/system/wait.js';
 import { connectNodeRedis, type NodeRedis } from '../clients/node-redis.js';
 import { type SixProcesses, startSixProcesses } from '../six-processes.js';
 import { needProgram, PYTHON } from '../../support/programs.mjs';

@@ -2,7 +2,7 @@
 import { Cluster as ClusterClient, type ClusterOptions as ClientOptions, Redis, type RedisOptions } from 'ioredis';
 import { createClient, createCluster } from 'redis';
 import { onTestFinished } from 'vitest';
-import { startCluster, startServer } from '../../../src/embed/start.js';
+import { startCluster, startServer } from '../../../src/package/start.js';
 import type { Cluster, ClusterNode, ClusterOptions, Server, ServerOptions } from '../../../src/embed/public.js';
 
 /** By default ioredis gives up after 1.6 real seconds without a primary, which is too short on a busy machine. */

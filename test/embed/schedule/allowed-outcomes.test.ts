@@ -1,7 +1,7 @@
 /** Which outcomes `expiry` may produce, and which errors `mayFail` covers under `together`. */
 import { expect, test, vi } from 'vitest';
 import type { ExploreContext } from '../../../src/embed/public.js';
-import { explore } from '../../../src/embed/start.js';
+import { explore } from '../../../src/package/start.js';
 import { errorOf, ioredis, newServer, PATIENT } from './helpers.js';
 import { captureReports } from '../explore-output.js';
 

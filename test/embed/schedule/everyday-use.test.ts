@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, test } from 'vitest';
 import type { ExploreContext } from '../../../src/embed/public.js';
-import { explore } from '../../../src/embed/start.js';
+import { explore } from '../../../src/package/start.js';
 import { errorOf, ioredis, newCluster, newServer, PATIENT } from './helpers.js';
 import { captureReports } from '../explore-output.js';
 

@@ -4,7 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { Redis } from 'ioredis';
 import { describe, expect, test, vi } from 'vitest';
 import type { ExploreContext, ExploreOptions } from '../../../src/embed/public.js';
-import { explore } from '../../../src/embed/start.js';
+import { explore } from '../../../src/package/start.js';
 import { errorOf, firstFailure, ioredis, newCluster, newServer, PATIENT } from './helpers.js';
 import { captureReports } from '../explore-output.js';
 

@@ -2,7 +2,7 @@ import { Cluster as RedisCluster, Redis } from 'ioredis';
 import { createClient, createClientPool, createCluster } from 'redis';
 import { expect, onTestFinished } from 'vitest';
 import type * as api from '../../../src/embed/public.js';
-import { startCluster, startServer } from '../../../src/embed/start.js';
+import { startCluster, startServer } from '../../../src/package/start.js';
 
 /** Long enough for a loaded machine. No test waits for it. */
 export const PATIENT = { timeoutMs: 20_000 };

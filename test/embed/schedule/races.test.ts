@@ -6,7 +6,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { Redis } from 'ioredis';
 import { describe, expect, test, vi } from 'vitest';
 import type { Cluster, ExploreContext, Server } from '../../../src/embed/public.js';
-import { explore } from '../../../src/embed/start.js';
+import { explore } from '../../../src/package/start.js';
 import {
   errorOf,
   firstFailure,

@@ -8,7 +8,7 @@ import type { Cluster, ExploreContext, Server } from '../../../src/embed/public.
 import { Postgres } from '../../../src/embed/relay/postgres.js';
 import { isHousekeeping, isPlainRead } from '../../../src/embed/relay/sql.js';
 import { parseTarget } from '../../../src/embed/relay/target.js';
-import { explore, explorePairs } from '../../../src/embed/start.js';
+import { explore, explorePairs } from '../../../src/package/start.js';
 import { errorOf, firstFailure, ioredis, newCluster, newServer, PATIENT } from './helpers.js';
 import { captureReports } from '../explore-output.js';
 

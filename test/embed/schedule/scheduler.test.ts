@@ -6,8 +6,8 @@ import {
   parseSchedule,
   type Schedule,
   scheduleName,
-} from '../../../src/embed/explore/schedule/changes.js';
-import { type Effect, type Event, QUIET_MS, Scheduler } from '../../../src/embed/explore/schedule/scheduler.js';
+} from '../../../src/explore/schedule/changes.js';
+import { type Effect, type Event, QUIET_MS, Scheduler } from '../../../src/explore/schedule/scheduler.js';
 import { interleavings, preemptions } from './model.js';
 
 /** Each actor awaits `lengths[actor]` commands in turn. Returns the senders in the order in which the commands ran. */

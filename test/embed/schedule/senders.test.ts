@@ -1,7 +1,7 @@
 /** To which actor the scheduler gives a request on a connection where another actor waits. */
 import { expect, test } from 'vitest';
-import { parseSchedule } from '../../../src/embed/explore/schedule/changes.js';
-import { Scheduler } from '../../../src/embed/explore/schedule/scheduler.js';
+import { parseSchedule } from '../../../src/explore/schedule/changes.js';
+import { Scheduler } from '../../../src/explore/schedule/scheduler.js';
 
 /** A waits on connection 1 when B starts. `turns` has the connections that get a request after each step of B. */
 function stepsAfter(turns: number[][]): { steps: string; isShared: boolean } {

@@ -2,9 +2,9 @@
 import { Redis } from 'ioredis';
 import { createClientPool } from 'redis';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { showValue } from '../../../src/embed/explore/schedule/output.js';
+import { showValue } from '../../../src/explore/schedule/output.js';
 import type { ExploreContext } from '../../../src/embed/public.js';
-import { explore } from '../../../src/embed/start.js';
+import { explore } from '../../../src/package/start.js';
 import { errorOf, firstFailure, ioredis, newServer, PATIENT } from './helpers.js';
 import { captureReports } from '../explore-output.js';
 

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { expect, test } from 'vitest';
 import type { ExploreContext } from '../../../src/embed/public.js';
-import { explore } from '../../../src/embed/start.js';
+import { explore } from '../../../src/package/start.js';
 import { errorOf, firstFailure, ioredis, newServer, PATIENT } from './helpers.js';
 import { captureReports } from '../explore-output.js';
 

@@ -1,5 +1,5 @@
 import { expect, onTestFinished, test } from 'vitest';
-import { startCluster } from '../../../src/embed/start.js';
+import { startCluster } from '../../../src/package/start.js';
 
 test('cluster-node-timeout limits a query without a timeout', async () => {
   const cluster = await startCluster({ primaries: 1, replicas: 0, modules: ['search'] });

@@ -2,7 +2,7 @@
 import { Cluster as IoCluster, Redis } from 'ioredis';
 import { createCluster } from 'redis';
 import { afterAll, beforeAll, beforeEach, expect, onTestFinished, test, vi } from 'vitest';
-import { startCluster } from '../../../src/embed/start.js';
+import { startCluster } from '../../../src/package/start.js';
 import { Budget } from '../../../src/modules/search/execution/scope.js';
 import { Search } from '../../../src/modules/search/search.js';
 import { Shards } from '../../../src/modules/shards/shards.js';

@@ -1,6 +1,6 @@
 /** Cursors that load their rows page by page, on one server and in a cluster. */
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
-import { startCluster, startServer } from '../../../src/embed/start.js';
+import { startCluster, startServer } from '../../../src/package/start.js';
 import { Loader } from '../../../src/modules/search/execution/loader.js';
 import { startSearch } from './start.js';
 

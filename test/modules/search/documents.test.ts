@@ -1,5 +1,5 @@
 import { expect, onTestFinished, test } from 'vitest';
-import { startServer } from '../../../src/embed/start.js';
+import { startServer } from '../../../src/package/start.js';
 
 /** The replies of RediSearch 2.10.5. */
 const SCRIPT = [

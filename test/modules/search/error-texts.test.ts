@@ -1,5 +1,5 @@
 import { expect, onTestFinished, test } from 'vitest';
-import { startCluster } from '../../../src/embed/start.js';
+import { startCluster } from '../../../src/package/start.js';
 import { startSearch } from './start.js';
 
 // biome-ignore format: a table

@@ -1,7 +1,7 @@
 /** No real module with FT.HYBRID is available, so a model is the reference, for one server and for a cluster. */
 import { Redis } from 'ioredis';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
-import { startCluster, startServer } from '../../../src/embed/start.js';
+import { startCluster, startServer } from '../../../src/package/start.js';
 import { startSearch } from './start.js';
 
 const WORDS = ['red', 'tea', 'cup', 'pot', 'jar'];

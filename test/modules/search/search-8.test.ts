@@ -1,7 +1,7 @@
 /** Where the queries of Search 8, which redis-8 follows, differ from those of Search 2.10. */
 import { createClient } from 'redis';
 import { describe, expect, onTestFinished, test } from 'vitest';
-import { startCluster } from '../../../src/embed/start.js';
+import { startCluster } from '../../../src/package/start.js';
 import { startSearch } from './start.js';
 
 const SETUP = [

@@ -1,6 +1,6 @@
 /** A zero vector has no cosine distance. The texts are those of RediSearch 2.10.5. */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { startCluster, startServer } from '../../../src/embed/start.js';
+import { startCluster, startServer } from '../../../src/package/start.js';
 import { startSearch } from './start.js';
 
 const blob = (point: number[]) => Buffer.from(new Float32Array(point).buffer);

@@ -1,6 +1,6 @@
 import { Redis } from 'ioredis';
 import { expect, onTestFinished, test } from 'vitest';
-import { startCluster } from '../../../src/embed/start.js';
+import { startCluster } from '../../../src/package/start.js';
 
 test('under redis-8, TS.MGET returns a series on both nodes of a migration once, if the user may read it', async () => {
   const cluster = await startCluster({ compat: 'redis-8', modules: ['timeseries'], replicas: 0, clock: 'manual' });

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { whyNotReady } from '../../../src/server/metrics/metrics-port.js';
-import { parseInfo } from '../../../src/client/info.js';
+import { parseInfo } from '../../../src/parsers/info.js';
 import { metricsOf } from '../../../src/server/metrics/prometheus.js';
 
 // biome-ignore format: a table

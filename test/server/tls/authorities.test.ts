@@ -4,8 +4,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { parseAuthorities } from '../../../src/server/tls/authorities.js';
-import { makeAuthority } from '../../../src/tools/tls/certificates.js';
-import { tlsOf } from '../../../src/tools/tls/secure.js';
+import { makeAuthority } from '../../../src/deploy/tls/certificates.js';
+import { tlsOf } from '../../../src/client/tls.js';
 
 const [a, b] = ['a', 'b'].map((name) => makeAuthority(name, Date.now(), 2).certificate);
 const block = (label: string, body: string) => `-----BEGIN ${label}-----\n${body}\n-----END ${label}-----\n`;

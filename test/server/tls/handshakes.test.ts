@@ -6,7 +6,7 @@ import { once } from 'node:events';
 import { type AddressInfo, connect as connectPlainly, type Socket } from 'node:net';
 import { connect, type ConnectionOptions, type TLSSocket } from 'node:tls';
 import { afterEach, expect, test } from 'vitest';
-import { certify, type Identity, makeAuthority } from '../../../src/tools/tls/certificates.js';
+import { certify, type Identity, makeAuthority } from '../../../src/deploy/tls/certificates.js';
 import { SocketLink } from '../../../src/server/net/bus-links.js';
 import { createTlsServer } from '../../../src/server/net/sockets.js';
 import { TlsAcceptor } from '../../../src/server/tls/tls.js';

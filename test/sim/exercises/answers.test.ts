@@ -1,7 +1,7 @@
 import { assert, describe, expect, it } from 'vitest';
-import { EXERCISES } from '../../../src/sim/exercises/catalogue.js';
-import { grade } from '../../../src/sim/exercises/grade.js';
-import { SOLUTIONS } from '../../../src/sim/exercises/solutions.js';
+import { EXERCISES } from '../../../src/learn/exercises/catalogue.js';
+import { grade } from '../../../src/learn/exercises/grade.js';
+import { SOLUTIONS } from '../../../src/learn/exercises/solutions.js';
 import { ANSWERS, sourceOf } from './answers.js';
 import { expectReplay } from './replay.js';
 

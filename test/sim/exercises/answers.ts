@@ -1,7 +1,7 @@
 /** Right and wrong answers to each exercise. A wrong answer names the situation that exposes it, and the harm. */
-import { findExercise } from '../../../src/sim/exercises/catalogue.js';
-import { SOLUTIONS } from '../../../src/sim/exercises/solutions.js';
-import type { ExerciseName } from '../../../src/sim/exercises/types.js';
+import { findExercise } from '../../../src/learn/exercises/catalogue.js';
+import { SOLUTIONS } from '../../../src/learn/exercises/solutions.js';
+import type { ExerciseName } from '../../../src/learn/exercises/types.js';
 
 /** An expression over the inputs, or a replacement in the reference solution. */
 type Code = string | readonly [from: string, to: string];

@@ -1,12 +1,12 @@
 import { readFileSync } from 'node:fs';
 import { assert, describe, expect, it } from 'vitest';
-import { ANSWER_TYPES } from '../../../src/sim/exercises/answer-types.js';
-import { EXERCISES } from '../../../src/sim/exercises/catalogue.js';
-import { compile } from '../../../src/sim/exercises/compile.js';
-import { grade } from '../../../src/sim/exercises/grade.js';
-import { SITUATIONS } from '../../../src/sim/exercises/situations/table.js';
-import { EXERCISE_NAMES } from '../../../src/sim/exercises/types.js';
-import { LESSONS } from '../../../src/sim/lessons/table.js';
+import { ANSWER_TYPES } from '../../../src/learn/exercises/answer-types.js';
+import { EXERCISES } from '../../../src/learn/exercises/catalogue.js';
+import { compile } from '../../../src/learn/exercises/compile.js';
+import { grade } from '../../../src/learn/exercises/grade.js';
+import { SITUATIONS } from '../../../src/learn/exercises/situations/table.js';
+import { EXERCISE_NAMES } from '../../../src/learn/exercises/types.js';
+import { LESSONS } from '../../../src/learn/lessons/table.js';
 import { sourceOf } from './answers.js';
 import { expectReplay, open } from './replay.js';
 

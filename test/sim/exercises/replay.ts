@@ -1,7 +1,7 @@
 import { assert, expect } from 'vitest';
-import type { Failed } from '../../../src/sim/exercises/types.js';
-import { readLink } from '../../../src/sim/playback/link.js';
-import { Playback } from '../../../src/sim/playback/playback.js';
+import type { Failed } from '../../../src/learn/exercises/types.js';
+import { readLink } from '../../../src/learn/playback/link.js';
+import { Playback } from '../../../src/learn/playback/playback.js';
 import { compileLua } from '../../../src/server/lua-module.js';
 
 /** Opens a link as the lab does. Unlike the grader, the lab has Lua, which changes the nodes' configuration. */

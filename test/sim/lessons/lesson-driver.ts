@@ -1,11 +1,11 @@
 /** Runs a lesson to its end, then lets a test inspect each scene and answer the question. */
-import { verdictsIn } from '../../../src/lab/page/marks.js';
-import { askedAt } from '../../../src/lab/page/story/progress.js';
-import type { Lesson } from '../../../src/sim/lessons/lesson.js';
-import { LESSONS } from '../../../src/sim/lessons/table.js';
-import { Playback } from '../../../src/sim/playback/playback.js';
-import { SERVICES } from '../../../src/sim/playback/services/all.js';
-import type { Action, Mark, MarkKind, NodeSnapshot, Snapshot } from '../../../src/sim/playback/types.js';
+import { verdictsIn } from '../../../src/learn/lab/page/marks.js';
+import { askedAt } from '../../../src/learn/lab/page/story/progress.js';
+import type { Lesson } from '../../../src/learn/lessons/lesson.js';
+import { LESSONS } from '../../../src/learn/lessons/table.js';
+import { Playback } from '../../../src/learn/playback/playback.js';
+import { SERVICES } from '../../../src/learn/playback/services/all.js';
+import type { Action, Mark, MarkKind, NodeSnapshot, Snapshot } from '../../../src/learn/playback/types.js';
 
 const TICK_MS = 100;
 const VERDICT_WITHIN_MS = 12_000;

@@ -4,11 +4,11 @@
  */
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
-import { LESSONS } from '../../../src/sim/lessons/table.js';
-import { TIE } from '../../../src/sim/lessons/tie.js';
-import { after, join, kill, split, start, type, visit } from '../../../src/sim/lessons/helpers.js';
-import type { Action, Snapshot } from '../../../src/sim/playback/types.js';
-import { STAGES } from '../../../src/tools/project/grade.js';
+import { LESSONS } from '../../../src/learn/lessons/table.js';
+import { TIE } from '../../../src/learn/lessons/tie.js';
+import { after, join, kill, split, start, type, visit } from '../../../src/learn/lessons/helpers.js';
+import type { Action, Snapshot } from '../../../src/learn/playback/types.js';
+import { STAGES } from '../../../src/learn/course/grade.js';
 import { LessonDriver } from './lesson-driver.js';
 
 const TEACHING = readFileSync(new URL('../../../docs/learn/TEACHING.md', import.meta.url), 'utf8');
@@ -16,7 +16,7 @@ const ANSWERS = readFileSync(new URL('../../../docs/learn/ANSWERS.md', import.me
 
 const nodeIn = ({ nodes }: Snapshot, name: string) => nodes.find((node) => node.name === name)!;
 
-/** Finds a new `KILL_AT_MS` for `src/sim/lessons/tie.ts` when the current one no longer splits the vote. */
+/** Finds a new `KILL_AT_MS` for `src/learn/lessons/tie.ts` when the current one no longer splits the vote. */
 function timeWithTie(): number | null {
   const [first, ...rest] = TIE.scenes;
   for (let ms = 600; ms <= 5000; ms += 100)

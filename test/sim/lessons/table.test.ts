@@ -1,6 +1,6 @@
 /** Checks the ids and texts of the lessons. lessons.test.ts runs them. */
 import { describe, expect, it } from 'vitest';
-import { LESSONS } from '../../../src/sim/lessons/table.js';
+import { LESSONS } from '../../../src/learn/lessons/table.js';
 
 /** A scene's text must be short enough to read from a projector while watching the diagram. */
 const MAX_HEADLINE_LENGTH = 70;

@@ -1,7 +1,7 @@
 /** Tests the effect of each action, and the refusal of invalid ones. */
 import { describe, expect, it } from 'vitest';
-import { Playback } from '../../../src/sim/playback/playback.js';
-import type { Action, Mark, NodeSnapshot, Scenario } from '../../../src/sim/playback/types.js';
+import { Playback } from '../../../src/learn/playback/playback.js';
+import type { Action, Mark, NodeSnapshot, Scenario } from '../../../src/learn/playback/types.js';
 
 const SCENARIO: Scenario = {
   seed: 3,

@@ -4,8 +4,8 @@
  */
 import { expect, it, test } from 'vitest';
 import { Random } from '../../../src/sim/random.js';
-import { Playback } from '../../../src/sim/playback/playback.js';
-import type { Action, Scenario } from '../../../src/sim/playback/types.js';
+import { Playback } from '../../../src/learn/playback/playback.js';
+import type { Action, Scenario } from '../../../src/learn/playback/types.js';
 import { seeds } from '../../support/tries.js';
 
 const OPTIONS = { lessons: [], lua: null };

@@ -1,11 +1,11 @@
 /** The optional fields of a scenario: the slot split, sentinels and the proxy. */
 import { expect, test } from 'vitest';
-import { THREE_PRIMARIES } from '../../../src/sim/lessons/helpers.js';
-import { LESSONS } from '../../../src/sim/lessons/table.js';
-import { validateScenario } from '../../../src/sim/playback/bounds.js';
-import { linkOf, readLink } from '../../../src/sim/playback/link.js';
-import { Playback } from '../../../src/sim/playback/playback.js';
-import type { Scenario } from '../../../src/sim/playback/types.js';
+import { THREE_PRIMARIES } from '../../../src/learn/lessons/helpers.js';
+import { LESSONS } from '../../../src/learn/lessons/table.js';
+import { validateScenario } from '../../../src/learn/playback/bounds.js';
+import { linkOf, readLink } from '../../../src/learn/playback/link.js';
+import { Playback } from '../../../src/learn/playback/playback.js';
+import type { Scenario } from '../../../src/learn/playback/types.js';
 
 const BASE: Scenario = { ...THREE_PRIMARIES, lesson: null, steps: [] };
 

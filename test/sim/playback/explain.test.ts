@@ -1,8 +1,8 @@
 /** Tests the CLUSTER EXPLAIN replies that the lab shows, and that requesting them has no side effects. */
 import { expect, test } from 'vitest';
 import { Stage } from '../../../src/sim/scenarios/stage.js';
-import type { Fact, Question } from '../../../src/sim/playback/types.js';
-import { answerTo } from '../../../src/sim/playback/explain.js';
+import type { Fact, Question } from '../../../src/learn/playback/types.js';
+import { answerTo } from '../../../src/learn/playback/explain.js';
 
 /**
  * Creates six nodes. The map from node IDs to names is built at the start, so that it also covers nodes that stop

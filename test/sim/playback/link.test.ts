@@ -1,8 +1,8 @@
 /** Tests that every scenario can be encoded as a lab link and decoded again, and that malformed links are rejected. */
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { linkOf, readLink } from '../../../src/sim/playback/link.js';
-import type { Action, Scenario } from '../../../src/sim/playback/types.js';
+import { linkOf, readLink } from '../../../src/learn/playback/link.js';
+import type { Action, Scenario } from '../../../src/learn/playback/types.js';
 import { tries } from '../../support/tries.js';
 
 const SCENARIO: Scenario = {

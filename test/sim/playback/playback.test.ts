@@ -3,8 +3,8 @@
  * events.
  */
 import { expect, test } from 'vitest';
-import { Playback } from '../../../src/sim/playback/playback.js';
-import type { Scenario } from '../../../src/sim/playback/types.js';
+import { Playback } from '../../../src/learn/playback/playback.js';
+import type { Scenario } from '../../../src/learn/playback/types.js';
 
 const SCENARIO: Scenario = {
   seed: 7,

@@ -3,12 +3,12 @@
  * wrote the links. They leave out what depends on latencies, such as which of two equal replicas wins an election.
  */
 import { expect, test } from 'vitest';
-import { LESSONS } from '../../../src/sim/lessons/table.js';
-import { readLink } from '../../../src/sim/playback/link.js';
-import { Playback } from '../../../src/sim/playback/playback.js';
-import { ScenarioRun } from '../../../src/sim/playback/scenario-run.js';
-import { SERVICES } from '../../../src/sim/playback/services/all.js';
-import type { View } from '../../../src/sim/playback/types.js';
+import { LESSONS } from '../../../src/learn/lessons/table.js';
+import { readLink } from '../../../src/learn/playback/link.js';
+import { Playback } from '../../../src/learn/playback/playback.js';
+import { ScenarioRun } from '../../../src/learn/playback/scenario-run.js';
+import { SERVICES } from '../../../src/learn/playback/services/all.js';
+import type { View } from '../../../src/learn/playback/types.js';
 import { LONG } from '../../support/tries.js';
 
 const OPTIONS = { lessons: LESSONS, lua: null, services: SERVICES };

@@ -1,8 +1,8 @@
 /** Tests Lua scripts in a playback. Virtual time advances while a script runs. */
 import { expect, it } from 'vitest';
 import { compileLua } from '../../../src/server/lua-module.js';
-import { THREE_PRIMARIES } from '../../../src/sim/lessons/helpers.js';
-import { Playback } from '../../../src/sim/playback/playback.js';
+import { THREE_PRIMARIES } from '../../../src/learn/lessons/helpers.js';
+import { Playback } from '../../../src/learn/playback/playback.js';
 
 it('an endless script causes BUSY replies, and SCRIPT KILL stops it', () => {
   const playback = new Playback({ ...THREE_PRIMARIES, lesson: null, steps: [] }, { lessons: [], lua: compileLua() });

@@ -1,6 +1,6 @@
 /** Defines one test per seed. A failure prints the command that reproduces it. */
 import { expect, test } from 'vitest';
-import { runSimulation } from '../../../src/cli/seeds/simulations.js';
+import { runSimulation } from '../../../src/cli/sim/simulations.js';
 import type { RunOptions } from '../../../src/sim/seeded/runner.js';
 import { some } from '../../support/tries.js';
 

@@ -1,11 +1,11 @@
 /** Truth tables of the checks that precede a change: one valid case, and the effect of each single difference. */
 import { expect, test } from 'vitest';
-import { parseClusterNodes } from '../../../src/client/cluster-nodes.js';
-import { decideJoin, decideRemoval, missingDataOf } from '../../../src/tools/admin/decisions.js';
-import { holdersIn } from '../../../src/tools/admin/lease.js';
-import { freeBytesOf } from '../../../src/tools/admin/room.js';
-import { parseUsers, userGaps } from '../../../src/tools/admin/users.js';
-import { parseView } from '../../../src/tools/topology.js';
+import { parseClusterNodes } from '../../../src/parsers/cluster-nodes.js';
+import { decideJoin, decideRemoval, missingDataOf } from '../../../src/admin/decisions.js';
+import { holdersIn } from '../../../src/admin/lease.js';
+import { freeBytesOf } from '../../../src/admin/room.js';
+import { parseUsers, userGaps } from '../../../src/admin/users.js';
+import { parseView } from '../../../src/parsers/topology.js';
 
 const line = (id, flags, primary = '-', slots = '', host = `10.0.0.${id.charCodeAt(0)}`) =>
   `${id} ${host}:6379@16379 ${flags} ${primary} 0 0 1 connected ${slots}`;

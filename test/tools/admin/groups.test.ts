@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { adaptLimits, FIRST_LIMITS, firstSlotOf, nextGroup } from '../../../src/tools/admin/groups.js';
+import { adaptLimits, FIRST_LIMITS, firstSlotOf, nextGroup } from '../../../src/admin/groups.js';
 
 const SLOTS = Array.from({ length: 4096 }, (_, slot) => slot);
 const even = (keys) => new Map(SLOTS.map((slot) => [slot, keys]));

@@ -1,10 +1,10 @@
 /** The lease and the probes, against mock servers. The error replies are those of Redis 6.2 and 7.0. */
 import { afterEach, expect, onTestFinished, test } from 'vitest';
-import { requireReadableKeys, requireWritable } from '../../../src/tools/admin/acceptance.js';
-import { requireLease } from '../../../src/tools/admin/lease.js';
-import { exclusively, type Operator } from '../../../src/tools/admin/operator.js';
-import type { ReachableNode, Survey } from '../../../src/tools/admin/survey.js';
-import { Connection } from '../../../src/tools/net/connection.js';
+import { requireReadableKeys, requireWritable } from '../../../src/admin/acceptance.js';
+import { requireLease } from '../../../src/admin/lease.js';
+import { exclusively, type Operator } from '../../../src/admin/operator.js';
+import type { ReachableNode, Survey } from '../../../src/admin/survey.js';
+import { Connection } from '../../../src/client/connection.js';
 import { closeServers, serve } from '../mock-server.js';
 
 afterEach(closeServers);

@@ -2,7 +2,7 @@ import { appendFileSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { LogFile, type LogLine } from '../../../src/tools/admin/log-file.js';
+import { LogFile, type LogLine } from '../../../src/admin/local/log-file.js';
 
 const texts = (lines: LogLine[]) => lines.map(({ text }) => text);
 

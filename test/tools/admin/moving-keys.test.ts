@@ -1,13 +1,13 @@
 /** The smallest form of `sextet sim --admin`: one move of a busy slot, one fault, and a model of each reply. */
 import { expect, test } from 'vitest';
-import { finish } from '../../../src/cli/seeds/simulations.js';
+import { finish } from '../../../src/cli/sim/simulations.js';
 import { compileLua } from '../../../src/server/lua-module.js';
 import { runSeed, type SeededSimulation } from '../../../src/sim/seeded/runner.js';
 import type { Machine } from '../../../src/sim/simulation/machine.js';
-import { moveSlots, rebalance } from '../../../src/tools/admin/changes.js';
-import { FAULTS, FULL, LATE_CRASH, type Strike } from '../../../src/tools/admin/simulation/faults.js';
-import { adminSimulation } from '../../../src/tools/admin/simulation/run.js';
-import { type Operation, PROMISES, type Setting, World } from '../../../src/tools/admin/simulation/world.js';
+import { moveSlots, rebalance } from '../../../src/admin/changes.js';
+import { FAULTS, FULL, LATE_CRASH, type Strike } from '../../../src/admin/simulation/faults.js';
+import { adminSimulation } from '../../../src/admin/simulation/run.js';
+import { type Operation, PROMISES, type Setting, World } from '../../../src/admin/simulation/world.js';
 
 const SETTING: Setting = { profile: 'redis-7.0', replicasEach: 1, databases: 1, isDurable: false, rules: '' };
 

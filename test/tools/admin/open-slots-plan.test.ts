@@ -1,7 +1,7 @@
 /** The truth table of what becomes of slot 7, which A owns. B2 is a primary that has been a replica. */
 import { expect, test } from 'vitest';
-import { parseClusterNodes } from '../../../src/client/cluster-nodes.js';
-import { planOpenSlots } from '../../../src/tools/admin/open-slots-plan.js';
+import { parseClusterNodes } from '../../../src/parsers/cluster-nodes.js';
+import { planOpenSlots } from '../../../src/admin/open-slots-plan.js';
 
 const lineOf = (id: string, primary: string, epoch: number, slots: string) =>
   parseClusterNodes(

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { planDrain, planRebalance, type Transfer } from '../../../src/tools/admin/rebalance-plan.js';
+import { planDrain, planRebalance, type Transfer } from '../../../src/admin/rebalance-plan.js';
 
 interface Owner {
   slots: number[];

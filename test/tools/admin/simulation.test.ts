@@ -1,9 +1,9 @@
 /** A few seeds of `sextet sim --admin`. `npm run hunt` and the part `mutations-admin` run more. */
 import { expect, test } from 'vitest';
-import { finish, runSimulation } from '../../../src/cli/seeds/simulations.js';
+import { finish, runSimulation } from '../../../src/cli/sim/simulations.js';
 import { compileLua } from '../../../src/server/lua-module.js';
 import { runSeed } from '../../../src/sim/seeded/runner.js';
-import { adminSimulation } from '../../../src/tools/admin/simulation/run.js';
+import { adminSimulation } from '../../../src/admin/simulation/run.js';
 
 const TIMEOUT_MS = 120_000;
 

@@ -1,7 +1,7 @@
 import { expect, test, vi } from 'vitest';
 import { type Reply, ReplyError } from '../../../src/resp/reply-reader.js';
-import type { CommandTarget } from '../../../src/tools/admin/operations.js';
-import { countKeys } from '../../../src/tools/admin/slot-counts.js';
+import type { CommandTarget } from '../../../src/admin/operations.js';
+import { countKeys } from '../../../src/admin/slot-counts.js';
 
 /** A node that answers a batch with `batch`, and a single count with `single`. */
 function nodeWith(batch: Reply[], single: Reply) {

@@ -2,11 +2,11 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { formatAddress } from '../../../src/client/address.js';
+import { formatAddress } from '../../../src/parsers/address.js';
 import { parseOptions } from '../../../src/cli/command-line.js';
 import { backupCommand } from '../../../src/cli/copy/backup.js';
-import { Terminal } from '../../../src/cli/terminal.js';
-import { RdbFile } from '../../../src/tools/rdb/rdb-file.js';
+import { Terminal } from '../../../src/terminal/terminal.js';
+import { RdbFile } from '../../../src/datafiles/rdb-file.js';
 import { FakeStream } from '../../cli/fake-stream.js';
 import { closeServers, serve } from '../mock-server.js';
 

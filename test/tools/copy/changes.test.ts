@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { requestOf } from '../../../src/proxy/frames.js';
-import { ChangeCollector } from '../../../src/tools/copy/changes.js';
-import { selectionOf } from '../../../src/tools/copy/job.js';
+import { ChangeCollector } from '../../../src/copy/changes.js';
+import { selectionOf } from '../../../src/copy/job.js';
 
 // A follower may delete a key from its target if the source is proven to have had it.
 test.each([

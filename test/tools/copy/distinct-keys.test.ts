@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { distinctKeys } from '../../../src/tools/copy/distinct-keys.js';
+import { distinctKeys } from '../../../src/copy/distinct-keys.js';
 
 test.each([10_000, 700])('each key of a scan is yielded once, with %i keys in memory', async (keysPerPart) => {
   const keys = ['', '\xff\r\n', ...Array.from({ length: 5000 }, (_, i) => `a rather long name ${i}`)];

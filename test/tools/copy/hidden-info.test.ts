@@ -1,6 +1,6 @@
 /** What INFO leaves out is unknown, and must not be taken for empty. */
 import { describe, expect, test } from 'vitest';
-import { ask } from '../../../src/tools/copy/simulation/side.js';
+import { ask } from '../../../src/copy/simulation/side.js';
 import { ONLY_DATABASE_0, runToEnd, startFollower, stopFollower, worldOf } from './scene.js';
 
 const inDatabase = (side, database: number, ...args: string[]) =>

@@ -1,8 +1,8 @@
 /** A follower mirrors a slot that changes its owner without its keys, although no stream names them. */
 import { expect, test } from 'vitest';
-import { slotOf } from '../../../src/tools/copy/key-reader.js';
-import { ask } from '../../../src/tools/copy/simulation/side.js';
-import type { World } from '../../../src/tools/copy/simulation/world.js';
+import { slotOf } from '../../../src/copy/key-reader.js';
+import { ask } from '../../../src/copy/simulation/side.js';
+import type { World } from '../../../src/copy/simulation/world.js';
 import { runToEnd, startFollower, stopFollower, worldOf } from './scene.js';
 
 const SLOT = String(slotOf(Buffer.from('{a}')));

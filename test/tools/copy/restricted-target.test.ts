@@ -1,9 +1,9 @@
 /** A target that refuses commands, keys or large requests. The world fails on any command that has no row. */
 import { randomBytes } from 'node:crypto';
 import { expect, test } from 'vitest';
-import { STAGING, TARGET_COMMANDS } from '../../../src/copy/commands.js';
-import { ask } from '../../../src/tools/copy/simulation/side.js';
-import { libraryOf } from '../../../src/tools/copy/simulation/workload.js';
+import { STAGING, TARGET_COMMANDS } from '../../../src/copy/core/commands.js';
+import { ask } from '../../../src/copy/simulation/side.js';
+import { libraryOf } from '../../../src/copy/simulation/workload.js';
 import { runToEnd, worldOf } from './scene.js';
 
 const FLUSH = { flushesTarget: true, existing: 'replace' } as const;

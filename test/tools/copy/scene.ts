@@ -1,6 +1,6 @@
 /** Runs the tools between two simulated deployments, without faults. */
-import { selectionOf } from '../../../src/tools/copy/job.js';
-import { type Command, type Run, type Setting, World } from '../../../src/tools/copy/simulation/world.js';
+import { selectionOf } from '../../../src/copy/job.js';
+import { type Command, type Run, type Setting, World } from '../../../src/copy/simulation/world.js';
 
 /** Both sides are empty single servers, unless the setting says otherwise. */
 export function worldOf(setting: Partial<Setting> = {}): World {

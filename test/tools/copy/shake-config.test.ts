@@ -3,8 +3,8 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, test } from 'vitest';
-import { locationOf, psyncCommandsOf, readShakeConfig, shakeConfigOf } from '../../../src/tools/copy/shake/config.js';
-import { needsCommands, selectionOfShake } from '../../../src/tools/copy/shake/rules.js';
+import { locationOf, psyncCommandsOf, readShakeConfig, shakeConfigOf } from '../../../src/copy/shake/config.js';
+import { needsCommands, selectionOfShake } from '../../../src/copy/shake/rules.js';
 
 const BASE = '[rdb_reader]\nfilepath = "dump.rdb"\n[redis_writer]\naddress = "[::1]:6380"\n';
 

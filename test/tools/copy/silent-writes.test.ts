@@ -2,8 +2,8 @@
 import { expect, test } from 'vitest';
 import { PROFILE_NAMES } from '../../../src/base/profiles.js';
 import { ReplyError } from '../../../src/resp/reply-parser.js';
-import { ask } from '../../../src/tools/copy/simulation/side.js';
-import { libraryOf } from '../../../src/tools/copy/simulation/workload.js';
+import { ask } from '../../../src/copy/simulation/side.js';
+import { libraryOf } from '../../../src/copy/simulation/workload.js';
 import { SAMPLES, SETUP, UNCOUNTED } from '../../conformance/copy/guarantees/silent-writes.mjs';
 import { some } from '../../support/tries.js';
 import { startFollower, worldOf } from './scene.js';

@@ -1,8 +1,8 @@
 /** A few seeds of `sextet sim --copy`. `npm run hunt` and the part `mutations-copy` run more. */
 import { expect, test } from 'vitest';
-import { runSimulation } from '../../../src/cli/seeds/simulations.js';
-import { COPY_SIMULATION, scriptFor } from '../../../src/tools/copy/simulation/run.js';
-import { World } from '../../../src/tools/copy/simulation/world.js';
+import { runSimulation } from '../../../src/cli/sim/simulations.js';
+import { COPY_SIMULATION, scriptFor } from '../../../src/copy/simulation/run.js';
+import { World } from '../../../src/copy/simulation/world.js';
 
 const run = (seed: number) => runSimulation('copy', { seed, chaosMs: 3000 });
 

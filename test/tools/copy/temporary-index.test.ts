@@ -1,9 +1,9 @@
 /** The copy of a TEMPORARY index must not delete documents that are in use at the source. */
 import { expect, test } from 'vitest';
-import { withoutTimer } from '../../../src/tools/copy/idle-timers.js';
-import { Report } from '../../../src/tools/copy/job.js';
-import { TOOL } from '../../../src/tools/copy/simulation/tool-process.js';
-import { HOLD_MS, USER, type World } from '../../../src/tools/copy/simulation/world.js';
+import { withoutTimer } from '../../../src/copy/idle-timers.js';
+import { Report } from '../../../src/copy/job.js';
+import { TOOL } from '../../../src/copy/simulation/tool-process.js';
+import { HOLD_MS, USER, type World } from '../../../src/copy/simulation/world.js';
 import { ended, runToEnd, startFollower, stopFollower, worldOf } from './scene.js';
 
 function inUse(setting = {}) {

@@ -5,10 +5,10 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { parseInfo } from '../../../src/client/info.js';
-import { diagnose } from '../../../src/tools/doctor/diagnose.js';
-import type { ServerReport } from '../../../src/tools/doctor/server-report.js';
-import { parseView } from '../../../src/tools/topology.js';
+import { parseInfo } from '../../../src/parsers/info.js';
+import { diagnose } from '../../../src/admin/doctor/diagnose.js';
+import type { ServerReport } from '../../../src/admin/doctor/server-report.js';
+import { parseView } from '../../../src/parsers/topology.js';
 
 const GOLDEN = join(import.meta.dirname, '..', '..', 'golden', 'doctor');
 const PORTS = [27100, 27101, 27102, 27103, 27104, 27105]; // the last three are replicas

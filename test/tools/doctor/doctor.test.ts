@@ -3,7 +3,7 @@
  * of the expected findings.
  */
 import { expect, test } from 'vitest';
-import { diagnose } from '../../../src/tools/doctor/diagnose.js';
+import { diagnose } from '../../../src/admin/doctor/diagnose.js';
 import { CapturedCluster, refuses, type Row, testRows } from './captured-cluster.js';
 
 const ID_27100 = '297a0841b26ec2ee9b6e286ef079d79cee366650';

@@ -1,9 +1,9 @@
 /** Tests the discovery of standalone primaries and replicas through INFO, using in-process mock servers. */
 import { afterEach, expect, test } from 'vitest';
-import { type Address, formatAddress } from '../../../src/client/address.js';
-import { withSurvey } from '../../../src/tools/admin/survey.js';
-import { diagnose } from '../../../src/tools/doctor/diagnose.js';
-import { inspectAll } from '../../../src/tools/doctor/inspect.js';
+import { type Address, formatAddress } from '../../../src/parsers/address.js';
+import { withSurvey } from '../../../src/admin/survey.js';
+import { diagnose } from '../../../src/admin/doctor/diagnose.js';
+import { inspectAll } from '../../../src/admin/doctor/inspect.js';
 import { closeServers, serve } from '../mock-server.js';
 
 afterEach(closeServers);

@@ -1,6 +1,6 @@
 /** Tests the doctor's checks of replication, disk, memory and clocks. The rows work as in doctor.test.ts. */
 import { expect, test } from 'vitest';
-import { diagnose } from '../../../src/tools/doctor/diagnose.js';
+import { diagnose } from '../../../src/admin/doctor/diagnose.js';
 import { type Row, withValues, testRows, CapturedCluster } from './captured-cluster.js';
 
 const ROWS: readonly Row[] = [

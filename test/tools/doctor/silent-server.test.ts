@@ -2,8 +2,8 @@
 import { once } from 'node:events';
 import { type AddressInfo, createServer } from 'node:net';
 import { expect, onTestFinished, test } from 'vitest';
-import { inspectAll } from '../../../src/tools/doctor/inspect.js';
-import { SILENT } from '../../../src/tools/net/access.js';
+import { inspectAll } from '../../../src/admin/doctor/inspect.js';
+import { SILENT } from '../../../src/client/access.js';
 
 test('doctor does not probe a silent server for TLS', { timeout: 30_000 }, async () => {
   let connections = 0;

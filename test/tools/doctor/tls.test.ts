@@ -7,12 +7,12 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createServer, type Server, type TlsOptions } from 'node:tls';
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
-import type { Address } from '../../../src/client/address.js';
-import { diagnose } from '../../../src/tools/doctor/diagnose.js';
-import type { Access } from '../../../src/tools/net/access.js';
-import { inspectAll } from '../../../src/tools/doctor/inspect.js';
-import { certify, makeAuthority } from '../../../src/tools/tls/certificates.js';
-import { type TlsClientOptions, tlsOf } from '../../../src/tools/tls/secure.js';
+import type { Address } from '../../../src/parsers/address.js';
+import { diagnose } from '../../../src/admin/doctor/diagnose.js';
+import type { Access } from '../../../src/client/access.js';
+import { inspectAll } from '../../../src/admin/doctor/inspect.js';
+import { certify, makeAuthority } from '../../../src/deploy/tls/certificates.js';
+import { type TlsClientOptions, tlsOf } from '../../../src/client/tls.js';
 import { closeServers, serve } from '../mock-server.js';
 
 const hasOpenssl = spawnSync('openssl', ['version']).status === 0;

@@ -1,6 +1,6 @@
 /** The truth table of recovery. `p` is the node that starts, and `r` and `s` are its replicas. */
 import { expect, test } from 'vitest';
-import { type Copy, decideRecovery, type Facts, type NodeFacts } from '../../../src/tools/up/recovery/decide.js';
+import { type Copy, decideRecovery, type Facts, type NodeFacts } from '../../../src/deploy/recovery/decide.js';
 
 type Aof = Partial<NonNullable<NodeFacts['aof']>>;
 type Dump = Partial<NonNullable<NodeFacts['dump']>>;

@@ -5,11 +5,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { fingerprintOf } from '../../../src/server/start/last-run.js';
-import { ClusterDirectory } from '../../../src/tools/up/cluster-directory.js';
-import { decideRecovery } from '../../../src/tools/up/recovery/decide.js';
-import { describeRecovery } from '../../../src/tools/up/recovery/describe.js';
-import { readFacts } from '../../../src/tools/up/recovery/facts.js';
-import { NodeFiles } from '../../../src/tools/up/recovery/node-files.js';
+import { ClusterDirectory } from '../../../src/deploy/directory/cluster-directory.js';
+import { decideRecovery } from '../../../src/deploy/recovery/decide.js';
+import { describeRecovery } from '../../../src/deploy/recovery/describe.js';
+import { readFacts } from '../../../src/deploy/recovery/facts.js';
+import { NodeFiles } from '../../../src/deploy/recovery/node-files.js';
 
 const SET = '*3\r\n$3\r\nSET\r\n$1\r\nk\r\n$1\r\nv\r\n';
 const SLOT_OF_K = 7629;

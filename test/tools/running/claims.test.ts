@@ -8,10 +8,10 @@ import { mkdtempSync, realpathSync, rmSync, symlinkSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { describePortOwner } from '../../../src/tools/up/port-owner.js';
-import { askLauncher, claimDirectory } from '../../../src/tools/running/directory-claim.js';
-import { acquireLock, connectToHolder } from '../../../src/tools/running/named-lock.js';
-import { PortClaims } from '../../../src/tools/running/port-claims.js';
+import { describePortOwner } from '../../../src/deploy/up/port-owner.js';
+import { askLauncher, claimDirectory } from '../../../src/deploy/running/directory-claim.js';
+import { acquireLock, connectToHolder } from '../../../src/system/named-lock.js';
+import { PortClaims } from '../../../src/deploy/running/port-claims.js';
 import { BUS_PORT_OFFSET, freePort } from '../../support/ports.mjs';
 
 const SOON = { timeout: 10_000 };

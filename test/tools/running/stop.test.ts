@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { ShutdownWatch } from '../../../src/tools/running/stop.js';
+import { ShutdownWatch } from '../../../src/deploy/running/stop.js';
 
 // biome-ignore format: a table
 test.each<[string, (second: number) => number, boolean, number | undefined]>([

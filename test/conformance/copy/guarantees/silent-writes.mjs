@@ -1,10 +1,10 @@
 /**
  * Guarantee 5: runs every write command of a server, and finds those that change a key without an event for it.
- * SILENT_COMMANDS in src/copy/audit.ts must lead to an audit that covers each such change.
+ * SILENT_COMMANDS in src/copy/core/audit.ts must lead to an audit that covers each such change.
  */
 import assert from 'node:assert/strict';
-import { parseInfo } from '../../../../src/client/info.ts';
-import { activityOf, silentScopesOf } from '../../../../src/copy/audit.ts';
+import { parseInfo } from '../../../../src/parsers/info.ts';
+import { activityOf, silentScopesOf } from '../../../../src/copy/core/audit.ts';
 import { ReplyError } from '../../../support/resp.mjs';
 import { LIBRARY } from '../data.mjs';
 
