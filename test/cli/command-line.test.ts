@@ -61,12 +61,22 @@ const DEPLOYMENT_ROWS = rowsIn(titled('Deployment options'));
 const deploymentRowsOf = (name: string) =>
   DEPLOYMENT_ROWS.map((row) => (name === 'up' ? row : trimmed(row.replace(/`SEXTET_(?!LIKE)\w+`/, ''))));
 
-/** Returns the rows that a section takes from the table of another subcommand by naming their options. */
-function borrowedRows(section: string): string[] {
-  const [, list = '', name = ''] = /takes\s(`--[^.]*)\sof\s\[`(\w+)`\]/.exec(section) ?? [];
-  const flags = list.match(/--[\w-]+/g) ?? [];
-  const rows = [...rowsIn(sectionOf(name)), ...deploymentRowsOf(name)];
-  return flags.map((flag) => rows.find((row) => row.split(/[` ]/)[2] === flag) ?? flag);
+/** `cli` and `proxy` have dozens of options, which only their help lists. */
+const MAX_LISTED_OPTIONS = 20;
+
+/** Returns the usage line of a subcommand in the manual, which names its own options and the shared groups. */
+function usageOf({ name, args, options }: (typeof SUBCOMMANDS)[number]): string {
+  const groups = {
+    'connection options': 'url' in options ? [SERVER_OPTIONS, CLIENT_OPTIONS].flatMap(Object.values).map(rowOf) : [],
+    'deployment options': 'primaries' in options ? deploymentRowsOf(name) : [],
+  };
+  const shared = Object.values(groups).flat();
+  const own = Object.values(options)
+    .filter((spec) => spec.flags !== '--no-color' && !shared.includes(rowOf(spec)))
+    .map(({ flags }) => flags.replace(/^-\w, /, ''));
+  const groupNames = Object.entries(groups).flatMap(([title, rows]) => (rows.length > 0 ? [title] : []));
+  const listed = own.length > MAX_LISTED_OPTIONS ? ['options'] : [...own, ...groupNames];
+  return ['sextet', name, ...listed.map((text) => `[${text}]`), args ?? ''].join(' ').trim();
 }
 
 test('docs/reference/CLI.md names the subcommands without --no-color', () => {
@@ -74,16 +84,19 @@ test('docs/reference/CLI.md names the subcommands without --no-color', () => {
   expect(/all\scommands\sexcept([^.]*)/.exec(MANUAL)?.[1].match(/`.*?`/g)).toEqual(names);
 });
 
-test('docs/reference/CLI.md lists the connection options and the subcommands that take them', () => {
+test('docs/reference/CLI.md lists the connection options', () => {
   const section = MANUAL.split(/^#+ /m).find((text) => text.startsWith('Connection options\n')) ?? '';
   expect(rowsIn(section)).toEqual(Object.values(SERVER_OPTIONS).map(rowOf));
-  const names = SUBCOMMANDS.filter(({ options }) => 'url' in options).map(({ name }) => `\`${name}\``);
-  expect(section.split('\n\n')[1].match(/`.*?`/g)).toEqual(names);
 });
 
-describe.each(SUBCOMMANDS)('sextet $name', ({ name, args, options, examples }) => {
+test.each(['up', 'exec'])('sextet %s has each deployment option of docs/reference/CLI.md', (name) => {
+  const { options } = SUBCOMMANDS.find((command) => command.name === name)!;
+  expect(Object.values(options).map(rowOf)).toEqual(expect.arrayContaining(deploymentRowsOf(name)));
+});
+
+describe.each(SUBCOMMANDS)('sextet $name', (command) => {
+  const { name, options, examples } = command;
   const specs = Object.values(options);
-  const section = sectionOf(name);
 
   test('--help lists all options of the subcommand and no others', () => {
     const listed = [...helpFor(name, '--help').matchAll(/^ {2}(-\S+(?: \S+){0,2})/gm)].map(([, flags]) => flags);
@@ -99,13 +112,9 @@ describe.each(SUBCOMMANDS)('sextet $name', ({ name, args, options, examples }) =
     }
   });
 
-  test('docs/reference/CLI.md contains the usage line and the options of the subcommand', () => {
-    expect(section).toContain(`\n    sextet ${name} [options]${args ? ` ${args}` : ''}\n`);
-    const shared = 'url' in options ? [SERVER_OPTIONS, CLIENT_OPTIONS].flatMap(Object.values).map(rowOf) : [];
-    const own = specs.filter(({ flags }) => flags !== '--no-color').map(rowOf);
-    const linked = section.includes('(#deployment-options)') ? deploymentRowsOf(name) : [];
-    const documented = [...borrowedRows(section), ...linked, ...rowsIn(section)];
-    expect(documented.sort()).toEqual(own.filter((row) => !shared.includes(row)).sort());
+  test('docs/reference/CLI.md contains the usage line with the options of the subcommand', () => {
+    const [, usage = ''] = sectionOf(name).split('\n\n');
+    expect(usage.trim().replace(/\s+/g, ' ')).toBe(usageOf(command));
   });
 });
 
