@@ -1,6 +1,6 @@
 /**
  * Valkey's commands for atomic slot migration: CLUSTER MIGRATESLOTS, GETSLOTMIGRATIONS, CANCELSLOTMIGRATIONS and the
- * internal CLUSTER SYNCSLOTS. docs/operate/SLOT-MIGRATION.md describes the protocol.
+ * internal CLUSTER SYNCSLOTS. docs/operate/MIXED-CLUSTERS.md describes the protocol.
  */
 import { ERRORS, quotedLast } from '../../base/errors.js';
 import { isNodeId } from '../../gossip/bus/malformed.js';

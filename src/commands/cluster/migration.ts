@@ -1,5 +1,5 @@
 /**
- * Redis' command for atomic slot migration, CLUSTER MIGRATION. docs/operate/SLOT-MIGRATION.md describes the protocol.
+ * Redis' command for atomic slot migration, CLUSTER MIGRATION. docs/operate/MIXED-CLUSTERS.md describes the protocol.
  */
 import { wrongArity } from '../../base/errors.js';
 import { rangesText, slotsOf } from '../../slots/atomic/dialect.js';

@@ -80,7 +80,7 @@ export const ALLOWANCES = {
    */
   'returned-replica':      'replicas that lacked an import because they were marked FAIL until just before its claim',
   /**
-   * A promoted replica can keep other shards' keys (docs/operate/SLOT-MIGRATION.md), as can its successors and a node
+   * A promoted replica can keep other shards' keys (docs/operate/MIXED-CLUSTERS.md), as can its successors and a node
    * that starts on a full disk (invariant 47).
    */
   'promoted-leftovers':    'keys of other shards that a replica kept when it was promoted',

@@ -20,7 +20,7 @@
  *    that outranks any claim the target may have saved.
  * 3. The target holds all commands for the slots until the source, or a majority of the primaries, has seen its claim.
  *
- * Redis and Valkey resume writes on a timer instead, which can lose writes (docs/operate/SLOT-MIGRATION.md). Under
+ * Redis and Valkey resume writes on a timer instead, which can lose writes (docs/operate/MIXED-CLUSTERS.md). Under
  * `durability quorum` the shard records decide the handoff, in place of rules 2 and 3 (gossip/durable/transfers.ts).
  */
 import type { Channel, Dialect, Failure, HandshakeStep, JobSpec, Message, Outcome, Phase } from './dialect.js';
