@@ -10,6 +10,7 @@ export const REDIRECTS = {
   'race-setup': 'http-races.html#the-file',
   'search-hybrid': 'vectors.html#hybrid-search',
   'search-storage': 'search.html#files-and-copies',
+  'slot-migration': 'mixed-clusters.html#atomic-slot-migration',
   suggestions: 'search-queries.html#suggestions-and-spell-checking',
   'vector-sets': 'modules.html#vector-sets',
 };
