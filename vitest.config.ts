@@ -11,7 +11,7 @@ import { fastExports } from './test/support/fast-exports.ts';
 
 const EXHAUSTIVE = readFileSync(new URL('test/exhaustive.txt', import.meta.url), 'utf8').match(/^test\S+/gm) ?? [];
 /** These would add a seventh to `rest-unit`. Other files check the exercises and the lab in the gate. */
-const SLOWEST = ['test/sim/exercises/answers.test.ts', 'test/lint/release.test.ts', 'test/lab/scenes.test.ts'];
+const SLOWEST = ['test/learn/exercises/answers.test.ts', 'test/lint/release.test.ts', 'test/learn/lab/scenes.test.ts'];
 const isEndToEnd = (path: string) => path.startsWith('test/e2e/');
 
 /** The limit only ends a test that hangs. It says nothing about speed, because machines differ and may be busy. */
@@ -46,7 +46,7 @@ export default defineConfig({
     maxWorkers: '100%', // the default leaves one core idle, which is half of a small machine
     reporters: ['dot'],
     projects: [
-      project('unit', unit, ['test/**/*.test.ts'], ['test/e2e/**', 'test/conformance/**', ...EXHAUSTIVE]),
+      project('unit', unit, ['test/**/*.test.ts'], ['test/e2e/**', 'test/{conformance,integration,release}/**', ...EXHAUSTIVE]),
       project('e2e', e2e, ['test/e2e/**/*.test.ts'], EXHAUSTIVE),
       project('rest-unit', unit, EXHAUSTIVE, ['test/e2e/**', ...SLOWEST]),
       project('rest-slow', unit, SLOWEST),

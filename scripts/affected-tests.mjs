@@ -9,7 +9,7 @@ import { join, posix } from 'node:path';
 
 /** In units of one in-process test file, which takes about a second. */
 const BUDGET = 24;
-const costOf = (test) => (/^test\/(e2e|sim)\//.test(test) ? 4 : 1);
+const costOf = (test) => (/^test\/(e2e|sim|learn)\//.test(test) ? 4 : 1);
 
 /** Dependencies that no import shows: [dependent files, what they run or read]. */
 const HIDDEN_DEPENDENCIES = [
@@ -17,7 +17,7 @@ const HIDDEN_DEPENDENCIES = [
     /^test\/e2e\/.*\.test\.ts$/,
     /^(src\/package\/|src\/cli\/main\.ts|bin\/|src\/embed\/public|scripts\/build|package\.json)/,
   ],
-  [/^test\/e2e\/lab\/.*\.test\.ts$/, /^src\/learn\/lab\//],
+  [/^test\/e2e\/learn\/lab\/.*\.test\.ts$/, /^src\/learn\/lab\//],
   [/^test\/lint\/.*\.test\.ts$/, /^(src|test|bench|scripts)\//],
   [/^test\/lint\/.*\.test\.ts$|\/(readme|docs)\.test\.ts$/, /\.md$/],
   [/^test\/embed\/docs\.test\.ts$/, /^src\/embed\/public/],
@@ -28,7 +28,7 @@ const SOURCE = /\.([cm]?[jt]s|tsx)$/;
 const RELATIVE_IMPORT = /(?:from|import|import\(|require\() ?'(\.[^']+)'/g;
 const TYPE_IMPORT = /^(?:import|export) type [^;]+;/gm;
 
-const isTest = (path) => /^test\/(?!conformance\/).*\.test\.ts$/.test(path);
+const isTest = (path) => /^test\/(?!(conformance|integration|release)\/).*\.test\.ts$/.test(path);
 
 /** Maps each file to the files that depend on it directly. Readers of data files are found for changed ones only. */
 function dependentsOf(files, changed, read) {

@@ -37,8 +37,7 @@ const suite = (...args) => ({ ...withWorkers(...args), hasUnits: true });
 const tool = (...args) => ({ ...part(...args, { ci: [''] }), hasNoSummary: true });
 
 const VITEST = 'node_modules/vitest/vitest.mjs run';
-const js = (path) => `test/conformance/${path}`;
-const ts = (path) => `--import tsx test/conformance/${path}`;
+const ts = (path) => `--import tsx ${path}`;
 
 /** Units of the profiles' suites whose tests are all in skip.txt. Their setup code would still run. */
 const SKIPPED_UNITS = ['dual-channel-replication', 'replication-rdbchannel', 'replication-iothreads']
@@ -76,113 +75,182 @@ export const PARTS = [
     long: [],
   }),
   part('browser', 'the lab in Chromium', `SEXTET_BROWSER=1 ${VITEST} --maxWorkers 1`, {
-    // One checksum, one lesson and one edit. test/sim/lessons and test/lab play every lesson without a browser.
-    ci: ['e2e/lab/runs e2e/lab/answers e2e/lab/editor -t seed.1.gives|each.wrong.answer|Undo.takes.back'],
-    release: ['test/e2e/lab/ test/e2e/cli/lab'],
+    // One checksum, one lesson and one edit. test/learn/lessons and test/learn/lab play every lesson without a browser.
+    ci: [
+      'e2e/learn/lab/runs e2e/learn/lab/answers e2e/learn/lab/editor -t seed.1.gives|each.wrong.answer|Undo.takes.back',
+    ],
+    release: ['test/e2e/learn/lab'],
     long: [],
   }),
-  part('browser-firefox', 'a lesson and an exercise in Firefox (downloads it)', ts('firefox/run.mjs'), {
-    release: [''],
-    long: [],
-  }),
+  part(
+    'browser-firefox',
+    'a lesson and an exercise in Firefox (downloads it)',
+    ts('test/integration/firefox/run.mjs'),
+    {
+      release: [''],
+      long: [],
+    },
+  ),
 
   part(
     'project-reference',
     'the reference solution passes the course project, and the starters fail',
-    js('project/run.mjs'),
+    'test/integration/project/run.mjs',
     {
       ci: ['--only reference,starters,rules,partition'],
       long: [],
     },
   ),
-  withWorkers('project-grader', "the course project's grader, on real servers and on mistakes", js('project/run.mjs'), {
-    release: [
-      '--only real,ours,mistakes,broken,among-real,own-cluster,own-clients,own-mistakes,variants',
-      '--only partition-real,partition-mistakes',
-    ],
-    long: [
-      '--only valkey,redis8,other-mistakes,among-valkey',
-      '--only own-other-servers,own-other-clients,own-other-mistakes,variants-other-stages',
-      '--only partition-other-servers,partition-other-mistakes',
-    ],
-  }),
-  part('relay', 'races in an Express application, and drivers of Postgres and MariaDB', js('relay/run.mjs'), {
-    ci: ['--only races --cases 1'],
-    release: ['--only races,command', '--only stores,fixes,postgres,mariadb --cases 1'],
-  }),
-  part('pytest-plugin', 'the wheel of the pytest plugin in a fresh virtual environment', js('pytest/run.mjs'), {
-    ci: ['--only example'],
-    release: ['--only tests,recipes'],
-    long: [],
-  }),
-  part('guides', 'the examples of the manual print what it shows', ts('guides/run.mjs'), {
+  withWorkers(
+    'project-grader',
+    "the course project's grader, on real servers and on mistakes",
+    'test/integration/project/run.mjs',
+    {
+      release: [
+        '--only real,ours,mistakes,broken,among-real,own-cluster,own-clients,own-mistakes,variants',
+        '--only partition-real,partition-mistakes',
+      ],
+      long: [
+        '--only valkey,redis8,other-mistakes,among-valkey',
+        '--only own-other-servers,own-other-clients,own-other-mistakes,variants-other-stages',
+        '--only partition-other-servers,partition-other-mistakes',
+      ],
+    },
+  ),
+  part(
+    'relay',
+    'races in an Express application, and drivers of Postgres and MariaDB',
+    'test/integration/relay/run.mjs',
+    {
+      ci: ['--only races --cases 1'],
+      release: ['--only races,command', '--only stores,fixes,postgres,mariadb --cases 1'],
+    },
+  ),
+  part(
+    'pytest-plugin',
+    'the wheel of the pytest plugin in a fresh virtual environment',
+    'test/integration/pytest/run.mjs',
+    {
+      ci: ['--only example'],
+      release: ['--only tests,recipes'],
+      long: [],
+    },
+  ),
+  part('guides', 'the examples of the manual print what it shows', ts('test/release/guides/run.mjs'), {
     ci: ['--only GETTING-STARTED,LOCAL-CLUSTER,FAULTS,DROP-IN,REPLACE-DOCKER'],
     release: [''],
   }),
-  part('examples', 'the projects in examples/, with the tarball or the wheel', js('examples/run.mjs'), {
+  part('examples', 'the projects in examples/, with the tarball or the wheel', 'test/integration/examples/run.mjs', {
     release: ['--only node,fastapi,go'],
   }),
-  withWorkers('up-stories', '`sextet up` after kills, copies, and removed or replaced files', js('up/run.mjs'), {
-    release: ['--story all', '--macos --story frozen,orphans,foreground'],
-    long: ['--macos --story all'],
-  }),
-  withWorkers('up-random', 'the same in random order, on each shape of `sextet up`', js('up/run.mjs'), {
+  withWorkers(
+    'up-stories',
+    '`sextet up` after kills, copies, and removed or replaced files',
+    'test/conformance/up/run.mjs',
+    {
+      release: ['--story all', '--macos --story frozen,orphans,foreground'],
+      long: ['--macos --story all'],
+    },
+  ),
+  withWorkers('up-random', 'the same in random order, on each shape of `sextet up`', 'test/conformance/up/run.mjs', {
     release: ['--rounds 4'],
     long: ['', '--seed 2 --macos'],
   }),
-  part('up-oracle', '`sextet up` keeps every write that Redis keeps after the same actions', js('up/run.mjs'), {
-    ci: [
-      '--oracle cluster --actions flushall,del-node,reshard,down,ctrl-c,add-node,failover,restore-both,forget,cut-aof',
-    ],
-    release: ['--oracle all --rounds 6'],
-    long: ['--oracle all --rounds 20'],
-  }),
+  part(
+    'up-oracle',
+    '`sextet up` keeps every write that Redis keeps after the same actions',
+    'test/conformance/up/run.mjs',
+    {
+      ci: [
+        '--oracle cluster --actions flushall,del-node,reshard,down,ctrl-c,add-node,failover,restore-both,forget,cut-aof',
+      ],
+      release: ['--oracle all --rounds 6'],
+      long: ['--oracle all --rounds 20'],
+    },
+  ),
 
-  suite('official-external', 'the official suite in external mode', js('run.mjs'), {
+  suite('official-external', 'the official suite in external mode', 'test/conformance/official/run.mjs', {
     ci: [`--except ${SLOW_UNITS}`],
     long: [`--unit ${SLOW_UNITS}`],
   }),
-  suite('official-spawned', 'the official suite starts its own servers', js('run.mjs --spawned'), {
-    release: [''],
-    long: [],
-  }),
-  suite('official-cluster-mode', 'the official suite against a one-node cluster', js('run.mjs --cluster-mode')),
-  suite('official-runtest-cluster', 'the official cluster suite, on twenty nodes', js('instances.mjs'), {
-    release: [''],
-    long: ['--server alternate'],
-  }),
-  suite('official-sentinel', 'the official Sentinel suite, alone and mixed with Redis', js('sentinel/suite.mjs'), {
-    release: [''],
-    long: ['--sentinel alternate --server alternate', '--server real', '--tls'],
-  }),
+  suite(
+    'official-spawned',
+    'the official suite starts its own servers',
+    'test/conformance/official/run.mjs --spawned',
+    {
+      release: [''],
+      long: [],
+    },
+  ),
+  suite(
+    'official-cluster-mode',
+    'the official suite against a one-node cluster',
+    'test/conformance/official/run.mjs --cluster-mode',
+  ),
+  suite(
+    'official-runtest-cluster',
+    'the official cluster suite, on twenty nodes',
+    'test/conformance/official/instances.mjs',
+    {
+      release: [''],
+      long: ['--server alternate'],
+    },
+  ),
+  suite(
+    'official-sentinel',
+    'the official Sentinel suite, alone and mixed with Redis',
+    'test/conformance/sentinel/suite.mjs',
+    {
+      release: [''],
+      long: ['--sentinel alternate --server alternate', '--server real', '--tls'],
+    },
+  ),
   withWorkers(
     'official-tls',
     'its units on TLS, authentication and replication, over TLS',
-    js('run.mjs --spawned --tls'),
+    'test/conformance/official/run.mjs --spawned --tls',
     {
       long: [`--unit ${TLS_UNITS}`],
     },
   ),
-  part('harness-recovery', 'each official harness reports a failure and continues', js('harness-recovery.mjs')),
+  part(
+    'harness-recovery',
+    'each official harness reports a failure and continues',
+    'test/conformance/official/harness-recovery.mjs',
+  ),
 
   suite(
     'profile-official-spawned',
     'the suites of Valkey and Redis 8 (downloads them)',
-    js('profiles/run.mjs --mode spawned'),
+    'test/conformance/official/profiles/run.mjs --mode spawned',
     {
       release: NEWER_PROFILES.map((profile) => `${profile} --except ${SKIPPED_UNITS},${SLOWEST_UNITS}`),
       long: NEWER_PROFILES.map((profile) => `${profile} --unit ${SLOWEST_UNITS}`),
     },
   ),
   // Valkey's failover2 and replica-migration-slow each need two cores.
-  suite('profile-official-cluster', 'their cluster units', js('profiles/run.mjs --mode cluster --jobs 1'), {
-    long: NEWER_PROFILES,
-  }),
-  suite('profile-official-runtest-cluster', "Redis 8's cluster suite", js('instances.mjs --profile redis-8')),
-  suite('profile-official-sentinel', 'the Sentinel suites of Valkey and Redis 8', js('sentinel/suite.mjs'), {
-    long: NEWER_PROFILES,
-  }),
-  part('profile-diff', 'random commands against Valkey and Redis 8', js('differential/run.mjs'), {
+  suite(
+    'profile-official-cluster',
+    'their cluster units',
+    'test/conformance/official/profiles/run.mjs --mode cluster --jobs 1',
+    {
+      long: NEWER_PROFILES,
+    },
+  ),
+  suite(
+    'profile-official-runtest-cluster',
+    "Redis 8's cluster suite",
+    'test/conformance/official/instances.mjs --profile redis-8',
+  ),
+  suite(
+    'profile-official-sentinel',
+    'the Sentinel suites of Valkey and Redis 8',
+    'test/conformance/sentinel/suite.mjs',
+    {
+      long: NEWER_PROFILES,
+    },
+  ),
+  part('profile-diff', 'random commands against Valkey and Redis 8', 'test/conformance/differential/run.mjs', {
     ci: [
       '--profile valkey-9 --cases 15',
       '--profile redis-8 --cases 15',
@@ -191,31 +259,45 @@ export const PARTS = [
     long: ['--profile valkey-9 --cases 1000', '--profile redis-8 --cases 1000'],
   }),
 
-  part('diff-commands', 'random commands: replies and keys', js('differential/run.mjs'), {
+  part('diff-commands', 'random commands: replies and keys', 'test/conformance/differential/run.mjs', {
     ci: ['--cases 40', '--cases 20 --cluster'],
     long: ['--cases 2000', '--cases 1000 --cluster'],
   }),
-  part('diff-stories', 'random sessions of several clients', js('differential/scenarios.mjs'), {
+  part('diff-stories', 'random sessions of several clients', 'test/conformance/differential/scenarios.mjs', {
     release: ['--cases 20'],
   }),
-  part('diff-scripts', 'random Lua scripts', js('differential/scripts.mjs'), {
+  part('diff-scripts', 'random Lua scripts', 'test/conformance/differential/scripts.mjs', {
     ci: ['--cases 10'],
     // Seed 900000234 crashes Redis, so the case after it needs new servers.
     long: ['--seed 900000234 --cases 2', '--cases 300 --limit 7200'],
   }),
-  part('diff-refusals', 'scripts on replicas, out of memory, with the cluster down', js('differential/refusals.mjs'), {
-    release: ['--cases 4'],
+  part(
+    'diff-refusals',
+    'scripts on replicas, out of memory, with the cluster down',
+    'test/conformance/differential/refusals.mjs',
+    {
+      release: ['--cases 4'],
+    },
+  ),
+  part('diff-endless', 'scripts that never end', 'test/conformance/differential/endless.mjs', {
+    release: ['--cases 2'],
   }),
-  part('diff-endless', 'scripts that never end', js('differential/endless.mjs'), { release: ['--cases 2'] }),
-  part('diff-libraries', 'random values through cjson, cmsgpack, struct and bit', js('differential/libraries.mjs'), {
-    release: ['--cases 500'],
+  part(
+    'diff-libraries',
+    'random values through cjson, cmsgpack, struct and bit',
+    'test/conformance/differential/libraries.mjs',
+    {
+      release: ['--cases 500'],
+    },
+  ),
+  part('diff-protocol', 'random and malformed RESP streams', 'test/conformance/differential/streams.mjs', {
+    ci: ['--count 200'],
   }),
-  part('diff-protocol', 'random and malformed RESP streams', js('streams.mjs'), { ci: ['--count 200'] }),
 
   part(
     'modules-probabilistic',
     'random BF, CF, CMS, TOPK and TDIGEST commands (downloads RedisBloom)',
-    js('modules/probabilistic.mjs'),
+    'test/conformance/modules/probabilistic.mjs',
     { release: ['--cases 30'] },
   ),
 
@@ -225,211 +307,415 @@ export const PARTS = [
   vitest('compaction-sim', 'the simulator while all data keeps moving', forced(VITEST), {
     long: ['test/sim/seeds test/sim/atomic-migration'],
   }),
-  part('compaction-diff', 'random commands while all data keeps moving', forced(js('differential/run.mjs')), {
-    ci: ['--cases 30 --profile redis-8'],
-    long: ['--cluster', ...NEWER_PROFILES].map((args) => `--cases 1000 ${args}`),
-  }),
-  withWorkers('compaction-official', 'the official suite while all data keeps moving', forced(js('run.mjs')), {
-    // unit/type/incr asserts that a value keeps its address.
-    long: ['--except unit/type/incr', '--spawned --except unit/type/incr'],
-  }),
+  part(
+    'compaction-diff',
+    'random commands while all data keeps moving',
+    forced('test/conformance/differential/run.mjs'),
+    {
+      ci: ['--cases 30 --profile redis-8'],
+      long: ['--cluster', ...NEWER_PROFILES].map((args) => `--cases 1000 ${args}`),
+    },
+  ),
+  withWorkers(
+    'compaction-official',
+    'the official suite while all data keeps moving',
+    forced('test/conformance/official/run.mjs'),
+    {
+      // unit/type/incr asserts that a value keeps its address.
+      long: ['--except unit/type/incr', '--spawned --except unit/type/incr'],
+    },
+  ),
 
-  part('rdb-round-trip', 'RDB files to redis-server and back', ts('rdb/round-trip.ts'), { ci: ['1'] }),
-  part('rdb-libraries', 'function libraries in RDB files', ts('rdb/libraries.ts'), { release: [''] }),
-  part('rdb-restore', 'forged RESTORE payloads: which server accepts which', ts('rdb/differential.ts'), {
-    release: ['1000'],
-  }),
-  part('rdb-fuzz', 'damaged RDB files, nodes.conf files and payloads', ts('rdb/fuzz.ts'), {
+  part('rdb-round-trip', 'RDB files to redis-server and back', ts('test/conformance/rdb/round-trip.ts'), { ci: ['1'] }),
+  part('rdb-libraries', 'function libraries in RDB files', ts('test/conformance/rdb/libraries.ts'), { release: [''] }),
+  part(
+    'rdb-restore',
+    'forged RESTORE payloads: which server accepts which',
+    ts('test/conformance/rdb/differential.ts'),
+    {
+      release: ['1000'],
+    },
+  ),
+  part('rdb-fuzz', 'damaged RDB files, nodes.conf files and payloads', ts('test/conformance/rdb/fuzz.ts'), {
     release: ['file 5000', 'conf 5000', 'restore 5000'],
     long: ['file 100000', 'conf 100000', 'restore 100000'],
   }),
-  part('rdb-memory', 'the estimates of `sextet rdb` against MEMORY USAGE', ts('rdb/memory.ts')),
+  part('rdb-memory', 'the estimates of `sextet rdb` against MEMORY USAGE', ts('test/conformance/rdb/memory.ts')),
 
-  part('aof-round-trip', 'append-only files to redis-server and back', ts('aof/round-trip.ts')),
-  part('aof-both-ways', 'the same between processes, with redis-check-aof', ts('aof/both-ways.mjs'), { ci: ['1'] }),
-  part('aof-kills', 'SIGKILL under writers', js('aof/kills.mjs'), {
+  part('aof-round-trip', 'append-only files to redis-server and back', ts('test/conformance/aof/round-trip.ts')),
+  part('aof-both-ways', 'the same between processes, with redis-check-aof', ts('test/conformance/aof/both-ways.mjs'), {
+    ci: ['1'],
+  }),
+  part('aof-kills', 'SIGKILL under writers', 'test/conformance/aof/kills.mjs', {
     release: ['--rounds 2'],
     long: ['', '--fsync everysec'],
   }),
-  part('aof-disk-full', 'a full tmpfs (needs permission to mount)', js('aof/disk-full.mjs'), { release: [''] }),
+  part('aof-disk-full', 'a full tmpfs (needs permission to mount)', 'test/conformance/aof/disk-full.mjs', {
+    release: [''],
+  }),
 
-  part('replication-pairs', 'sextet and redis-server replicate each other', js('replication/run.mjs'), {
+  part('replication-pairs', 'sextet and redis-server replicate each other', 'test/conformance/replication/run.mjs', {
     ci: ['--only pairs --cases 1'],
   }),
-  part('replication-kills', "a replica has its killed primary's writes", js('replication/killed-primary.mjs'), {
-    release: ['--rounds 2'],
-  }),
-  part('replication-stream', 'the replication stream of random commands', js('replication/stream-diff.mjs'), {
-    ci: ['--cases 4'],
-    long: ['', '--volatile'],
-  }),
+  part(
+    'replication-kills',
+    "a replica has its killed primary's writes",
+    'test/conformance/replication/killed-primary.mjs',
+    {
+      release: ['--rounds 2'],
+    },
+  ),
+  part(
+    'replication-stream',
+    'the replication stream of random commands',
+    'test/conformance/replication/stream-diff.mjs',
+    {
+      ci: ['--cases 4'],
+      long: ['', '--volatile'],
+    },
+  ),
 
-  part('cluster-mixed', 'clusters of sextet and redis-server, managed with redis-cli', js('cluster/run.mjs'), {
-    ci: ['--only mixed --cases 1'],
-    release: ['--only by-hand,import,python'],
-  }),
-  part('cli-conformance', '`npm run conformance:cli`: each mode of the three real clients', js('redis-cli/run.mjs'), {
-    ci: ['--only commands,resp2,resp3,transactions,pubsub,pipe,redirects,create'],
-    release: ['', '--client valkey-9', '--client redis-8'],
-    long: ['--server real', '--server real --client valkey-9', '--server real --client redis-8'],
-  }),
-  part('cli-conformance-faults', 'it fails wrong servers, ends, and cleans up', js('redis-cli/self-check.mjs'), {
-    ci: ['--only quick'],
-    release: ['--only url,programs'],
-    long: ['--only faults,endings'],
-  }),
-  part('cluster-cli', '`sextet cli --cluster` against redis-cli (Linux)', ts('cluster-cli/run.mjs'), {
+  part(
+    'cluster-mixed',
+    'clusters of sextet and redis-server, managed with redis-cli',
+    'test/conformance/cluster/run.mjs',
+    {
+      ci: ['--only mixed --cases 1'],
+      release: ['--only by-hand,import,python'],
+    },
+  ),
+  part(
+    'cli-conformance',
+    '`npm run conformance:cli`: each mode of the three real clients',
+    'test/conformance/redis-cli/run.mjs',
+    {
+      ci: ['--only commands,resp2,resp3,transactions,pubsub,pipe,redirects,create'],
+      release: ['', '--client valkey-9', '--client redis-8'],
+      long: ['--server real', '--server real --client valkey-9', '--server real --client redis-8'],
+    },
+  ),
+  part(
+    'cli-conformance-faults',
+    'it fails wrong servers, ends, and cleans up',
+    'test/conformance/redis-cli/self-check.mjs',
+    {
+      ci: ['--only quick'],
+      release: ['--only url,programs'],
+      long: ['--only faults,endings'],
+    },
+  ),
+  part('cluster-cli', '`sextet cli --cluster` against redis-cli (Linux)', ts('test/conformance/cluster-cli/run.mjs'), {
     release: ['--cases 2'],
     long: ['', '--nodes real', '--nodes real --profile valkey-9 --only safety'],
   }),
-  part('cluster-operator', "an operator's commands, beside real nodes", js('cluster/operator/run.mjs'), {
+  part('cluster-operator', "an operator's commands, beside real nodes", 'test/conformance/cluster/operator/run.mjs', {
     ci: ['--steps reuse:2 --steps forget:1:0 --steps del-node:4 --steps del-node:3,meet:4:3'],
     release: ['--cases 40', ...NEWER_PROFILES.map((profile) => `${profile} --cases 12`)],
     long: ['--profile redis-7.0', ...NEWER_PROFILES].map((profile) => `${profile} --cases 120`),
   }),
-  part('cluster-gaps', 'gaps of the protocol that real servers share (downloads them)', js('cluster/gaps.mjs')),
-  part('cluster-failovers', 'failovers under writers, accounting for each write', js('cluster/failovers/rounds.mjs'), {
-    ci: ['--rounds 1'],
-    long: ['', '--how failover', '--rounds 20 --tls --users'],
-  }),
-  part('cluster-workers', 'consumer groups while primaries are killed', js('cluster/failovers/workers.mjs'), {
-    long: ['', '--how failover'],
-  }),
-  part('cluster-resharding', 'slots move under writers', js('cluster/under-load.mjs'), {
+  part(
+    'cluster-gaps',
+    'gaps of the protocol that real servers share (downloads them)',
+    'test/conformance/cluster/gaps.mjs',
+  ),
+  part(
+    'cluster-failovers',
+    'failovers under writers, accounting for each write',
+    'test/conformance/cluster/failovers/rounds.mjs',
+    {
+      ci: ['--rounds 1'],
+      long: ['', '--how failover', '--rounds 20 --tls --users'],
+    },
+  ),
+  part(
+    'cluster-workers',
+    'consumer groups while primaries are killed',
+    'test/conformance/cluster/failovers/workers.mjs',
+    {
+      long: ['', '--how failover'],
+    },
+  ),
+  part('cluster-resharding', 'slots move under writers', 'test/conformance/cluster/under-load.mjs', {
     release: ['--slots 30 --keys 200'],
     long: ['', '--kills'],
   }),
-  part('cluster-mistakes', "changes of a cluster beside an operator's mistakes", js('cluster/mistakes.mjs'), {
-    ci: [
-      '--servers real --cases once,forced,another,memory,ACL,idle,copies',
-      '--servers redis8 --cases min-replicas',
-      '--servers ours --cases atomically',
-    ],
-    release: ['--servers ours,real'],
-    long: ['--servers ours,real,valkey,redis8'],
-  }),
-  part('cluster-changes', 'rebalance and remove-node after kills, crashes and failovers', js('cluster/changes.mjs'), {
-    ci: ['--servers real,valkey --operations remove-node --faults failover-source'],
-    release: ['--servers ours,valkey --operations remove-node', '--servers real'],
-    long: ['--servers ours,real,valkey,redis8 --rounds 2'],
-  }),
-  part('cluster-modern', 'migration and replacement beside Valkey and Redis 8', js('cluster/modern/run.mjs'), {
-    release: ['--only passwords --family valkey-9'],
-  }),
-  part('linearizability', 'Porcupine checks histories of processes under faults (Go)', js('linearizability/run.mjs'), {
-    release: ['--rounds 2 --profile valkey-9', '--rounds 1 --durability async'],
-    long: ['--profile redis-7.0', '--profile valkey-9', '--profile redis-8', '--durability async'],
-  }),
-  part('soak', 'six processes under kills, pauses, partitions and slot migrations (Linux)', js('soak/run.mjs'), {
-    long: ['--profile redis-7.0', ...NEWER_PROFILES].map((profile) => `${profile} --server mixed --rounds 8`),
-  }),
+  part(
+    'cluster-mistakes',
+    "changes of a cluster beside an operator's mistakes",
+    'test/conformance/cluster/mistakes.mjs',
+    {
+      ci: [
+        '--servers real --cases once,forced,another,memory,ACL,idle,copies',
+        '--servers redis8 --cases min-replicas',
+        '--servers ours --cases atomically',
+      ],
+      release: ['--servers ours,real'],
+      long: ['--servers ours,real,valkey,redis8'],
+    },
+  ),
+  part(
+    'cluster-changes',
+    'rebalance and remove-node after kills, crashes and failovers',
+    'test/conformance/cluster/changes.mjs',
+    {
+      ci: ['--servers real,valkey --operations remove-node --faults failover-source'],
+      release: ['--servers ours,valkey --operations remove-node', '--servers real'],
+      long: ['--servers ours,real,valkey,redis8 --rounds 2'],
+    },
+  ),
+  part(
+    'cluster-modern',
+    'migration and replacement beside Valkey and Redis 8',
+    'test/conformance/cluster/modern/run.mjs',
+    {
+      release: ['--only passwords --family valkey-9'],
+    },
+  ),
+  part(
+    'linearizability',
+    'Porcupine checks histories of processes under faults (Go)',
+    'test/integration/linearizability/run.mjs',
+    {
+      release: ['--rounds 2 --profile valkey-9', '--rounds 1 --durability async'],
+      long: ['--profile redis-7.0', '--profile valkey-9', '--profile redis-8', '--durability async'],
+    },
+  ),
+  part(
+    'soak',
+    'six processes under kills, pauses, partitions and slot migrations (Linux)',
+    'test/integration/soak/run.mjs',
+    {
+      long: ['--profile redis-7.0', ...NEWER_PROFILES].map((profile) => `${profile} --server mixed --rounds 8`),
+    },
+  ),
 
-  part('up-faults-control', '`sextet fault` against Valkey behind nftables (root)', js('faults/control/run.mjs'), {
-    release: [''],
-    long: [],
-  }),
-  part('up-faults-reports', 'public bugs of cluster clients (downloads them)', js('faults/reports/run.mjs'), {
-    release: [''],
-    long: [],
-  }),
+  part(
+    'up-faults-control',
+    '`sextet fault` against Valkey behind nftables (root)',
+    'test/conformance/faults/control/run.mjs',
+    {
+      release: [''],
+      long: [],
+    },
+  ),
+  part(
+    'up-faults-reports',
+    'public bugs of cluster clients (downloads them)',
+    'test/conformance/faults/reports/run.mjs',
+    {
+      release: [''],
+      long: [],
+    },
+  ),
 
-  part('proxy-counters', 'counters through the proxy during failovers and a reshard', js('proxy/counters.mjs'), {
-    long: ['', '--server real --failovers 10 --threads 2'],
-  }),
-  part('proxy-diff', 'the commands that the proxy parses or combines, and one server', js('proxy/differential.mjs'), {
-    ci: ['--profile redis-7.0 --rounds 1 --shard 1/16'],
-    release: ['--rounds 2 --shard 2/8'],
-    long: ['', '--server real --seed 2'],
-  }),
-  part('proxy-redis-py', "redis-py's standalone tests through the proxy (downloads them)", js('proxy/redis-py.mjs')),
-  part('containers', 'clients behind NAT, in network namespaces (Linux)', js('containers/nat.mjs'), {
+  part(
+    'proxy-counters',
+    'counters through the proxy during failovers and a reshard',
+    'test/conformance/proxy/counters.mjs',
+    {
+      long: ['', '--server real --failovers 10 --threads 2'],
+    },
+  ),
+  part(
+    'proxy-diff',
+    'the commands that the proxy parses or combines, and one server',
+    'test/conformance/proxy/differential.mjs',
+    {
+      ci: ['--profile redis-7.0 --rounds 1 --shard 1/16'],
+      release: ['--rounds 2 --shard 2/8'],
+      long: ['', '--server real --seed 2'],
+    },
+  ),
+  part(
+    'proxy-redis-py',
+    "redis-py's standalone tests through the proxy (downloads them)",
+    'test/conformance/proxy/redis-py.mjs',
+  ),
+  part('containers', 'clients behind NAT, in network namespaces (Linux)', 'test/integration/containers/nat.mjs', {
     release: ['--only compose --clients redis-cli'],
   }),
-  part('metrics', 'the metrics port against promtool and redis_exporter', js('containers/metrics.mjs')),
+  part('metrics', 'the metrics port against promtool and redis_exporter', 'test/integration/containers/metrics.mjs'),
 
-  part('limits-memory', 'huge requests to a server with little memory', js('limits/run.mjs'), {
+  part('limits-memory', 'huge requests to a server with little memory', 'test/integration/limits/run.mjs', {
     release: ['--rounds 1 --requests 400 --seed 2', '--rounds 1'],
   }),
-  part('limits-many', '150,000 repetitions of each repeatable argument', js('limits/many.mjs')),
-  part('limits-heap', 'commands on large values with a small JavaScript heap', js('limits/heap.mjs')),
+  part('limits-many', '150,000 repetitions of each repeatable argument', 'test/integration/limits/many.mjs'),
+  part('limits-heap', 'commands on large values with a small JavaScript heap', 'test/integration/limits/heap.mjs'),
 
-  part('sentinel-live', 'sentinels with client libraries, Redis and Valkey (downloads it)', js('sentinel/live.mjs'), {
-    release: ['--only handover'],
-    long: ['', '--only valkey'],
-  }),
+  part(
+    'sentinel-live',
+    'sentinels with client libraries, Redis and Valkey (downloads it)',
+    'test/conformance/sentinel/live.mjs',
+    {
+      release: ['--only handover'],
+      long: ['', '--only valkey'],
+    },
+  ),
 
-  part('copy-matrix', '`sextet copy` between all kinds of servers (downloads them)', js('copy/matrix.mjs'), {
-    long: ['--huge', '--huge --scan'],
-  }),
-  part('copy-guarantees', 'the six guarantees of `sextet copy`, with real servers', ts('copy/guarantees.mjs'), {
-    ci: ['--only 1-f'],
-    release: ['--only 2-foreign,3-eviction,4-replica,5-silent,6-failover'],
-    long: ['real', 'valkey', 'redis8', 'ours'].map((kind) => `--server ${kind}`),
-  }),
-  part('copy-memory', 'the memory of copy, compare, backup and restore with huge keys', js('copy/memory.mjs')),
-  part('copy-follow', '`sextet copy --follow` under writers, kills, failovers and reshards', js('copy/follow.mjs'), {
-    release: ['--rounds 2'],
-    long: ['', '--rounds 30 --source ours --target ours'],
-  }),
+  part(
+    'copy-matrix',
+    '`sextet copy` between all kinds of servers (downloads them)',
+    'test/conformance/copy/matrix.mjs',
+    {
+      long: ['--huge', '--huge --scan'],
+    },
+  ),
+  part(
+    'copy-guarantees',
+    'the six guarantees of `sextet copy`, with real servers',
+    ts('test/conformance/copy/guarantees.mjs'),
+    {
+      ci: ['--only 1-f'],
+      release: ['--only 2-foreign,3-eviction,4-replica,5-silent,6-failover'],
+      long: ['real', 'valkey', 'redis8', 'ours'].map((kind) => `--server ${kind}`),
+    },
+  ),
+  part(
+    'copy-memory',
+    'the memory of copy, compare, backup and restore with huge keys',
+    'test/conformance/copy/memory.mjs',
+  ),
+  part(
+    'copy-follow',
+    '`sextet copy --follow` under writers, kills, failovers and reshards',
+    'test/conformance/copy/follow.mjs',
+    {
+      release: ['--rounds 2'],
+      long: ['', '--rounds 30 --source ours --target ours'],
+    },
+  ),
 
-  part('cli-lines', 'generated command lines with the shim and with three real clients', js('cli/compare.mjs'), {
-    ci: ['--cases 60'],
-    long: ['--client real', '--client valkey', '--client redis8'],
-  }),
-  part('cli-official', "the official suite's unit on redis-cli, with the shim", js('cli/official.mjs'), {
+  part(
+    'cli-lines',
+    'generated command lines with the shim and with three real clients',
+    'test/conformance/cli/compare.mjs',
+    {
+      ci: ['--cases 60'],
+      long: ['--client real', '--client valkey', '--client redis8'],
+    },
+  ),
+  part('cli-official', "the official suite's unit on redis-cli, with the shim", 'test/conformance/cli/official.mjs', {
     release: [''],
   }),
-  withWorkers('tutorials', 'public tutorials, followed with redis-cli', js('tutorials.mjs')),
-  part('drop-in', 'launch scripts and tutorials with only the shims of an installed package', js('drop-in/run.mjs'), {
-    release: ['--only script'],
-  }),
-  part('packages', 'BullMQ, Celery, Redlock and others (downloads them)', js('packages/run.mjs')),
-  part('check-advice', "the cluster check's advice, followed on three real shards", js('packages/check-advice.mjs')),
-  part('api-calls', 'random calls that change a test cluster, and a model of its keys', js('api/random-calls.mjs'), {
-    ci: ['--seed 2 --runs 4 --steps 8'],
-    release: ['--runs 60', '--runs 6 --steps 8 --isolation process'],
-    long: ['--runs 300 --steps 20', '--runs 24 --isolation process'],
-  }),
-  part('explore', 'the verdicts of explore(), beside Redis behind a relay', js('explore/run.mjs'), {
+  withWorkers('tutorials', 'public tutorials, followed with redis-cli', 'test/conformance/tutorials/run.mjs'),
+  part(
+    'drop-in',
+    'launch scripts and tutorials with only the shims of an installed package',
+    'test/integration/drop-in/run.mjs',
+    {
+      release: ['--only script'],
+    },
+  ),
+  part('packages', 'BullMQ, Celery, Redlock and others (downloads them)', 'test/integration/packages/run.mjs'),
+  part(
+    'check-advice',
+    "the cluster check's advice, followed on three real shards",
+    'test/integration/packages/check-advice.mjs',
+  ),
+  part(
+    'api-calls',
+    'random calls that change a test cluster, and a model of its keys',
+    'test/integration/api/random-calls.mjs',
+    {
+      ci: ['--seed 2 --runs 4 --steps 8'],
+      release: ['--runs 60', '--runs 6 --steps 8 --isolation process'],
+      long: ['--runs 300 --steps 20', '--runs 24 --isolation process'],
+    },
+  ),
+  part('explore', 'the verdicts of explore(), beside Redis behind a relay', 'test/integration/explore/run.mjs', {
     release: ['--only ioredis,lasting --cases 1'],
   }),
-  part('leaks', 'the search for leaks, on published packages before and after their fixes', js('leaks/run.mjs')),
-  part('races', '`together` on packages before and after their fixes, and on correct programs', js('races/run.mjs')),
-  part('verdicts', 'the verdicts of explore() and race on broken and fixed programs', js('verdicts/run.mjs'), {
-    ci: ['--only http --cases 1 --seed 2'],
-  }),
-  part('explore-processes', 'exec --explore, and searches that a runner ends', js('explore/processes/run.mjs'), {
-    release: ['--only node'],
-  }),
-  part('runners', 'an installed package in Vitest, Jest, node:test, Mocha and pytest', js('runners/run.mjs'), {
-    release: ['--only tarball,git'],
-    long: [],
-  }),
-  part('patched', 'the API for tests beside nock, msw and others that patch Node.js', js('patched/run.mjs'), {
-    ci: ['--only nock,msw'],
-    release: ['--only features,unhooked,others'],
-    long: [],
-  }),
+  part(
+    'leaks',
+    'the search for leaks, on published packages before and after their fixes',
+    'test/integration/leaks/run.mjs',
+  ),
+  part(
+    'races',
+    '`together` on packages before and after their fixes, and on correct programs',
+    'test/integration/races/run.mjs',
+  ),
+  part(
+    'verdicts',
+    'the verdicts of explore() and race on broken and fixed programs',
+    'test/integration/verdicts/run.mjs',
+    {
+      ci: ['--only http --cases 1 --seed 2'],
+    },
+  ),
+  part(
+    'explore-processes',
+    'exec --explore, and searches that a runner ends',
+    'test/integration/explore/processes/run.mjs',
+    {
+      release: ['--only node'],
+    },
+  ),
+  part(
+    'runners',
+    'an installed package in Vitest, Jest, node:test, Mocha and pytest',
+    'test/integration/runners/run.mjs',
+    {
+      release: ['--only tarball,git'],
+      long: [],
+    },
+  ),
+  part(
+    'patched',
+    'the API for tests beside nock, msw and others that patch Node.js',
+    'test/integration/patched/run.mjs',
+    {
+      ci: ['--only nock,msw'],
+      release: ['--only features,unhooked,others'],
+      long: [],
+    },
+  ),
 
   // These download the real modules or redis-py's source package.
-  part('modules-json', 'random JSON commands and dumps, beside RedisJSON', js('modules/json-differential.mjs'), {
-    release: ['--commands 3000'],
-  }),
-  part('modules-redis-py', "redis-py's tests of JSON and the probabilistic types", js('modules/redis-py.mjs')),
-  part('modules-vectors', 'random arrays, series, vectors, shapes, beside Redis 8.8', js('vectors/differential.mjs'), {
-    release: ['--cases 6 --seed 101'],
-  }),
+  part(
+    'modules-json',
+    'random JSON commands and dumps, beside RedisJSON',
+    'test/conformance/modules/json-differential.mjs',
+    {
+      release: ['--commands 3000'],
+    },
+  ),
+  part(
+    'modules-redis-py',
+    "redis-py's tests of JSON and the probabilistic types",
+    'test/conformance/modules/redis-py.mjs',
+  ),
+  part(
+    'modules-vectors',
+    'random arrays, series, vectors, shapes, beside Redis 8.8',
+    'test/conformance/vectors/differential.mjs',
+    {
+      release: ['--cases 6 --seed 101'],
+    },
+  ),
   part(
     'modules-vector-recall',
     'HNSW finds as much as in the real module, on many kinds of data',
-    js('vectors/recall.mjs'),
+    'test/conformance/vectors/recall.mjs',
   ),
-  part('modules-vector-interop', 'vector sets and arrays move to and from Redis 8.8', js('vectors/interop.mjs')),
-  part('modules-timeseries', 'time series move to and from the real module', js('modules/timeseries.mjs')),
-  part('modules-suites', "other projects' tests of Redis 8's types (downloads them)", js('modules/suites.mjs')),
-  part('modules-node-redis', "node-redis' JSON and Bloom clients during a failover", js('modules/node-redis.mjs')),
+  part(
+    'modules-vector-interop',
+    'vector sets and arrays move to and from Redis 8.8',
+    'test/conformance/vectors/interop.mjs',
+  ),
+  part('modules-timeseries', 'time series move to and from the real module', 'test/conformance/modules/timeseries.mjs'),
+  part(
+    'modules-suites',
+    "other projects' tests of Redis 8's types (downloads them)",
+    'test/conformance/modules/suites.mjs',
+  ),
+  part(
+    'modules-node-redis',
+    "node-redis' JSON and Bloom clients during a failover",
+    'test/conformance/modules/node-redis.mjs',
+  ),
 
-  part('formats', 'files, payloads and replication with Valkey and Redis 8', js('formats/exchange.mjs'), {
+  part('formats', 'files, payloads and replication with Valkey and Redis 8', 'test/conformance/formats/exchange.mjs', {
     ci: ['--rounds 1 --commands 300 --own-profile'],
   }),
   part('mutations-profiles', 'a test fails for each profile row that is set back', 'test/mutation/profiles.mjs'),
@@ -444,14 +730,14 @@ export const PARTS = [
   ),
   part('mutations-copy', 'the simulator catches each removed safeguard of `sextet copy`', 'test/mutation/copy.mjs'),
   part('mutations-admin', 'the simulator catches each removed rule of a cluster change', 'test/mutation/admin.mjs'),
-  part('allocations', 'commands allocate nothing on the JavaScript heap', 'bench/allocations.mjs', {
+  part('allocations', 'commands allocate nothing on the JavaScript heap', 'bench/server/allocations.mjs', {
     ci: ['--until INCR'],
   }),
   vitest('platform-macos', 'tests with real processes in an imitation of a Mac', 'test/platforms/macos.mjs', {
     long: [`${VITEST} --project unit --project e2e --project rest-e2e`],
   }),
   part('platform-shims', 'a launch script with the shims in that imitation', 'test/platforms/macos.mjs', {
-    long: [js('drop-in/run.mjs --only script')],
+    long: ['test/integration/drop-in/run.mjs --only script'],
   }),
   part('platform-wine', 'smoke test with Node for Windows under Wine', 'test/platforms/smoke.mjs wine'),
   vitest('platform-node-lines', '`npm test` on the other supported lines of Node.js', 'test/platforms/with-node.mjs', {
@@ -462,43 +748,63 @@ export const PARTS = [
     long: [],
   }),
   part('platform-ioredis', 'sextet/ioredis with ioredis 4, 5 and 6 (downloads them)', 'test/platforms/ioredis.mjs'),
-  part('python-lint', 'ruff on all Python files, and mypy on the package', js('pytest/lint.mjs'), { ci: [''] }),
-  part('release', 'a release to registries on loopback, and installs by name', ts('release/run.mjs'), {
+  part('python-lint', 'ruff on all Python files, and mypy on the package', 'test/integration/pytest/lint.mjs', {
+    ci: [''],
+  }),
+  part('release', 'a release to registries on loopback, and installs by name', ts('test/release/rehearsal/run.mjs'), {
     release: [''],
   }),
-  part('words', 'only listed text equals that of the real programs (Linux x86-64)', js('words/run.mjs'), {
+  part('words', 'only listed text equals that of the real programs (Linux x86-64)', 'test/release/words/run.mjs', {
     release: [''],
   }),
-  part('matched-lines', 'sextet and Redis 7.0 print what launchers look for', js('words/matched-lines.mjs'), {
+  part('matched-lines', 'sextet and Redis 7.0 print what launchers look for', 'test/release/words/matched-lines.mjs', {
     release: [''],
   }),
   part('platform-types', 'the types of each module match its JavaScript (downloads attw)', 'test/platforms/types.mjs'),
-  part('managed', 'public reports about ElastiCache, with their libraries (downloads them)', js('managed/run.mjs'), {
+  part(
+    'managed',
+    'public reports about ElastiCache, with their libraries (downloads them)',
+    'test/integration/managed/run.mjs',
+    {
+      release: [''],
+      long: [],
+    },
+  ),
+  part(
+    'upstash',
+    "Upstash's and Vercel's clients on the REST endpoint (downloads them)",
+    'test/integration/upstash/run.mjs',
+    {
+      release: [''],
+    },
+  ),
+  part('site', 'the site has no dead link and works in Chromium (downloads VitePress)', 'test/release/site.mjs', {
     release: [''],
-    long: [],
   }),
-  part('upstash', "Upstash's and Vercel's clients on the REST endpoint (downloads them)", js('upstash/run.mjs'), {
-    release: [''],
-  }),
-  part('site', 'the site has no dead link and works in Chromium (downloads VitePress)', js('site.mjs'), {
-    release: [''],
-  }),
-  part('search', 'random schemas, writes and searches beside RediSearch', js('search/differential.mjs'), {
+  part('search', 'random schemas, writes and searches beside RediSearch', 'test/conformance/search/differential.mjs', {
     release: ['--rounds 40'],
   }),
   part(
     'search-language',
     'random queries and aggregations, beside the real module',
-    js('modules/search-language.mjs'),
+    'test/conformance/modules/search-language.mjs',
     { release: ['--commands 1500'] },
   ),
-  part('search-cluster', 'a cluster answers Search commands like one server', js('search/cluster.mjs'), {
+  part('search-cluster', 'a cluster answers Search commands like one server', 'test/conformance/search/cluster.mjs', {
     long: ['--compat redis-7.0', '--compat valkey-9', '--compat redis-8'],
   }),
   part('hunt', 'a few seeds of each simulation, through `npm run hunt`', '--import tsx scripts/hunt.mjs', {
     release: ['--only sim --from 1000 --seeds 6 --jobs 1'],
     long: [],
   }),
-  part('modules-search-storage', 'search indexes move to and from RediSearch', js('modules/search-storage.mjs')),
-  part('search-suites', "redis-py's and RedisVL's tests of Search (downloads them)", js('search/suites/run.mjs')),
+  part(
+    'modules-search-storage',
+    'search indexes move to and from RediSearch',
+    'test/conformance/modules/search-storage.mjs',
+  ),
+  part(
+    'search-suites',
+    "redis-py's and RedisVL's tests of Search (downloads them)",
+    'test/conformance/search/suites/run.mjs',
+  ),
 ];

@@ -9,7 +9,7 @@
  */
 import { callOnce } from '../../test/support/client.mjs';
 import { fixed, geoMean, median, sum, thousands } from '../numbers.mjs';
-import { cpuUs } from '../throughput.mjs';
+import { cpuUs } from '../server/throughput.mjs';
 import { DEPLOYMENTS, startDeployment } from './deployments.mjs';
 import { WORKLOADS } from './workloads.mjs';
 

@@ -7,7 +7,7 @@
 import { Cluster } from 'ioredis';
 import { formCluster } from '../../test/support/cluster.mjs';
 import { fixed, median, sum, thousands } from '../numbers.mjs';
-import { cpuUs } from '../throughput.mjs';
+import { cpuUs } from '../server/throughput.mjs';
 
 const CONFIG = { 'cluster-enabled': 'yes', appendonly: 'yes', 'repl-diskless-sync-delay': 0 };
 const USERS = 20;

@@ -14,11 +14,11 @@
 import { createHash } from 'node:crypto';
 import { once } from 'node:events';
 import { connect } from 'node:net';
-import { fetchForNode, requirePackage } from '../../test/conformance/packages/install.mjs';
+import { fetchForNode, requirePackage } from '../../test/integration/packages/install.mjs';
 import { callOnce } from '../../test/support/client.mjs';
-import { fill } from '../memory.mjs';
-import { LIMITER_SCRIPT } from '../scripts.mjs';
-import { runBenchmark } from '../throughput.mjs';
+import { fill } from '../server/memory.mjs';
+import { LIMITER_SCRIPT } from '../lua/scripts.mjs';
+import { runBenchmark } from '../server/throughput.mjs';
 import { untilPublished, untilReplicated } from './deployments.mjs';
 
 const KEYS = 1_000_000;

@@ -8,7 +8,7 @@ import { spawnSync } from 'node:child_process';
 import { cpSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import { fetchPackages, NPM_CALL } from '../../scripts/fetch-packages.mjs';
-import { fetchForNode } from '../../test/conformance/packages/install.mjs';
+import { fetchForNode } from '../../test/integration/packages/install.mjs';
 import { withTempDir } from '../../test/conformance/cluster/nodes.mjs';
 import { freePort, PROJECT } from '../../test/support/launcher.mjs';
 import { fixed, median } from '../numbers.mjs';
@@ -56,7 +56,7 @@ async function timeSuite(suite, provider, cwd, cacheDir) {
     PROVIDER: provider,
     FREE_PORT: String(await freePort()),
     XDG_CACHE_HOME: cacheDir,
-    NODE_EXTRA_CA_CERTS: undefined, // see ../start.mjs
+    NODE_EXTRA_CA_CERTS: undefined, // see ../server/start.mjs
     NODE_PATH: ['node', 'alternatives'].map((name) => join(packageDir(name), 'node_modules')).join(delimiter),
     PYTHONPATH: packageDir('bench-pytest'),
     PYTEST_DISABLE_PLUGIN_AUTOLOAD: '1',

@@ -35,7 +35,7 @@ async function timeSearch(explore, target, ...clients) {
 
 /** Two requests with five round trips each, which contend for a row lock. */
 async function timeRowLock(rounds) {
-  const { exploreCounter, pg, withPool } = await import('../../test/conformance/relay/drivers.mjs');
+  const { exploreCounter, pg, withPool } = await import('../../test/integration/relay/drivers.mjs');
   const database = await startPostgres();
   const trials = [];
   try {

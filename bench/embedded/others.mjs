@@ -20,7 +20,7 @@ export function compareWithOthers(rounds, verdicts) {
   try {
     const pinsIn = (dir) => ['package.json', 'package-lock.json'].map((name) => join(dir, name));
     fetchPackages(PACKAGE_DIR, pinsIn(import.meta.dirname), NPM_CALL);
-    fetchPackages(RUNNER_DIR, pinsIn(join(PROJECT, 'test/conformance/runners')), NPM_CALL);
+    fetchPackages(RUNNER_DIR, pinsIn(join(PROJECT, 'test/integration/runners')), NPM_CALL);
   } catch (error) {
     if (!(error instanceof Missing)) throw error;
     console.log(`\nSkipping ${NAMES.slice(2).join(' and ')}, which could not be installed: ${error.message}`);

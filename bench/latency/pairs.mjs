@@ -7,10 +7,10 @@
  *   aof      the share of throughput retained with AOF enabled
  *   tls      requests and short connections over TLS
  */
-import { makeCredentials } from '../../test/conformance/tls.mjs';
+import { makeCredentials } from '../../test/support/tls.mjs';
 import { freePort } from '../../test/support/launcher.mjs';
 import { fixed, median, thousands } from '../numbers.mjs';
-import { runBenchmark } from '../throughput.mjs';
+import { runBenchmark } from '../server/throughput.mjs';
 
 export const KINDS = ['ours', 'real'];
 const SET = ['-t', 'set'];

@@ -12,7 +12,7 @@ import { join } from 'node:path';
 import { callOnce } from '../../test/support/client.mjs';
 import { SEXTET_SERVER, startServer } from '../../test/support/launcher.mjs';
 import { fixed } from '../numbers.mjs';
-import { runBenchmark } from '../throughput.mjs';
+import { runBenchmark } from '../server/throughput.mjs';
 
 const SET = `SET key:__rand_int__ ${'v'.repeat(32)}`;
 // biome-ignore format: a table

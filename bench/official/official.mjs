@@ -12,7 +12,7 @@ import { Missing, pathOf } from '../../scripts/apt.mjs';
 import { fetchPackages } from '../../scripts/fetch-packages.mjs';
 import { PROJECT } from '../../test/support/programs.mjs';
 import { fixed, geoMean, median } from '../numbers.mjs';
-import { cpuUs } from '../throughput.mjs';
+import { cpuUs } from '../server/throughput.mjs';
 import { isDataWorkload, scaleDown, selectSpecs } from './workloads.mjs';
 
 /** The CPU time of a round for the slower of sextet and Redis. */

@@ -35,7 +35,7 @@ function measure(part) {
   const args = ['bench/bench.mjs', '--json', '--parts', part, ...PUBLISHED[part].split(' ').filter(Boolean)];
   if (options.baseline !== undefined) args.push('--baseline', resolve(options.baseline));
   console.log(`node ${args.join(' ')}`);
-  const env = { ...process.env, NODE_EXTRA_CA_CERTS: undefined }; // see ../start.mjs
+  const env = { ...process.env, NODE_EXTRA_CA_CERTS: undefined }; // see ../server/start.mjs
   const stdio = ['ignore', 'pipe', 'inherit'];
   const { stdout } = spawnSync(process.execPath, args, { cwd: PROJECT, env, stdio, encoding: 'utf8' });
   const lines = stdout.trimEnd().split('\n');

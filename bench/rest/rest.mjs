@@ -11,7 +11,7 @@ import { promisify } from 'node:util';
 import { needPrograms } from '../../scripts/apt.mjs';
 import { freePort } from '../../test/support/launcher.mjs';
 import { fixed, median, sum, thousands } from '../numbers.mjs';
-import { cpuUs } from '../throughput.mjs';
+import { cpuUs } from '../server/throughput.mjs';
 
 const SECONDS = 4;
 const TOKEN = 'b'.repeat(48);

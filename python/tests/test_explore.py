@@ -1,4 +1,4 @@
-"""explore(), and the `drop` and `skip` of disturb(). test/embed/explore.test.ts covers the search itself."""
+"""explore(), and the `drop` and `skip` of disturb(). test/explore/explore.test.ts covers the search itself."""
 
 import itertools
 import signal

@@ -1,4 +1,4 @@
-"""may_fail, check, accept and budget of explore(). test/embed/explore-reports.test.ts covers the report itself."""
+"""may_fail, check, accept and budget of explore(). test/explore/explore-reports.test.ts covers the report itself."""
 
 import re
 import time

@@ -1,4 +1,4 @@
-"""Tests of the installed plugin. test/conformance/pytest/run.mjs runs them."""
+"""Tests of the installed plugin. test/integration/pytest/run.mjs runs them."""
 
 import os
 import socket

@@ -1,4 +1,4 @@
-"""together() in threads and under asyncio. test/embed/schedule covers the scheduler itself."""
+"""together() in threads and under asyncio. test/explore/schedule covers the scheduler itself."""
 
 import itertools
 from functools import partial

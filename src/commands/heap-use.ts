@@ -3,7 +3,7 @@
  * checks the available heap before it runs a command that could exhaust it.
  *
  * Most data commands need no heap, because they read their arguments in place and use keyspace/scratch.ts for anything
- * that grows with the data. test/conformance/limits/heap.mjs verifies this.
+ * that grows with the data. test/integration/limits/heap.mjs verifies this.
  */
 import type { Request } from '../resp/request.js';
 import { textArgumentsEnd } from './arguments.js';

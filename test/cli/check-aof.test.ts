@@ -14,7 +14,7 @@ import { UserError } from '../../src/system/user-error.js';
 import type { AofErrorReason } from '../../src/persistence/aof/aof-reader.js';
 import { aof } from '../persistence/aof/files.js';
 import { handMade } from '../persistence/files.js';
-import { ClosedPipe, FakeStream } from './fake-stream.js';
+import { ClosedPipe, FakeStream } from '../terminal/fake-stream.js';
 
 const dir = mkdtempSync(join(tmpdir(), 'aof-cli-'));
 afterAll(() => rmSync(dir, { recursive: true, force: true }));

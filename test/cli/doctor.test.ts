@@ -1,5 +1,5 @@
 /**
- * Tests how `sextet doctor` selects servers and prints results. The checks themselves are tested in test/tools/doctor,
+ * Tests how `sextet doctor` selects servers and prints results. The checks themselves are tested in test/admin/doctor,
  * and against real processes in test/e2e.
  */
 import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
@@ -9,9 +9,9 @@ import { expect, test } from 'vitest';
 import { parseCommandLine, parseOptions } from '../../src/cli/command-line.js';
 import { doctorCommand, runDoctor } from '../../src/cli/admin/doctor.js';
 import { ClusterDirectory } from '../../src/deploy/directory/cluster-directory.js';
-import { closeServers, serve } from '../tools/mock-server.js';
+import { closeServers, serve } from '../support/mock-server.js';
 import { Terminal } from '../../src/terminal/terminal.js';
-import { FakeStream } from './fake-stream.js';
+import { FakeStream } from '../terminal/fake-stream.js';
 
 const SEXTET_DIR = join(import.meta.dirname, 'none');
 

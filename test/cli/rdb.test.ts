@@ -13,7 +13,7 @@ import { rdbCommand, runRdb } from '../../src/cli/datafiles/rdb.js';
 import { Terminal } from '../../src/terminal/terminal.js';
 import { UserError } from '../../src/system/user-error.js';
 import { fileOfUnknownModule, goldenFile, handMade } from '../persistence/files.js';
-import { ClosedPipe, FakeStream } from './fake-stream.js';
+import { ClosedPipe, FakeStream } from '../terminal/fake-stream.js';
 
 const dir = mkdtempSync(join(tmpdir(), 'rdb-cli-'));
 afterAll(() => rmSync(dir, { recursive: true, force: true }));

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { runSeedRange } from '../../src/cli/sim/range.js';
 import { Terminal } from '../../src/terminal/terminal.js';
-import { FakeStream } from './fake-stream.js';
+import { FakeStream } from '../terminal/fake-stream.js';
 
 /** Runs the seeds 1 to 4. `script` runs before each result, and the odd seeds fail. */
 async function runRange(jobs: number, script: string, onFailure = () => {}) {

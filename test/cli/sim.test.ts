@@ -9,7 +9,7 @@ import { LESSONS } from '../../src/learn/lessons/table.js';
 import { linkOf } from '../../src/learn/playback/link.js';
 import type { Scenario } from '../../src/learn/playback/types.js';
 import { Terminal } from '../../src/terminal/terminal.js';
-import { ClosedPipe, FakeStream } from './fake-stream.js';
+import { ClosedPipe, FakeStream } from '../terminal/fake-stream.js';
 
 const BASE_SCENARIO: Scenario = {
   seed: 7,

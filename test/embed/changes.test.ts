@@ -1,8 +1,8 @@
-/** The calls that change a cluster, beside faults. test/conformance/api/random-calls.mjs combines them at random. */
+/** The calls that change a cluster, beside faults. test/integration/api/random-calls.mjs combines them at random. */
 import { expect, test } from 'vitest';
 import type { Cluster, ClusterNode, ClusterOptions } from '../../src/embed/public.js';
 import { explore } from '../../src/package/start.js';
-import { captureReports } from './explore-output.js';
+import { captureReports } from '../explore/explore-output.js';
 import { anotherPrimary, ioredisCluster, startTestCluster } from './scenarios/helpers.js';
 
 captureReports();

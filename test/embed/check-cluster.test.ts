@@ -1,4 +1,4 @@
-/** The option `checkCluster`. test/conformance/packages/check-commands.mjs compares its verdicts with real clusters. */
+/** The option `checkCluster`. test/integration/packages/check-commands.mjs compares its verdicts with real clusters. */
 import { createHash } from 'node:crypto';
 import { Redis } from 'ioredis';
 import { expect, onTestFinished, test } from 'vitest';

@@ -14,7 +14,7 @@ import { formatReport, rulesOf } from '../../src/embed/check/report.js';
 import type { EmbeddedServer } from '../../src/embed/in-process/server.js';
 import { startServer } from '../../src/package/start.js';
 import { slotOfText } from '../../src/slots/key-slot.js';
-import { CASES } from '../conformance/packages/check-advice-cases.mjs';
+import { CASES } from '../integration/packages/check-advice-cases.mjs';
 
 function on(keys: string, rest: Partial<Occurrence> = {}): Occurrence {
   return { kind: 'cross-slot', command: 'MGET', keys: keys.split(' ').map((name, slot) => ({ name, slot })), ...rest };

@@ -1,4 +1,4 @@
-/** The managed services in the API. test/conformance/managed/run.mjs repeats the reports with their libraries. */
+/** The managed services in the API. test/integration/managed/run.mjs repeats the reports with their libraries. */
 import { once } from 'node:events';
 import { Cluster, Redis } from 'ioredis';
 import { createCluster } from 'redis';

@@ -4,7 +4,7 @@ import { expect, test } from 'vitest';
 import { parseOptions } from '../../src/cli/command-line.js';
 import { runSim, simCommand } from '../../src/cli/sim/sim.js';
 import { Terminal } from '../../src/terminal/terminal.js';
-import { FakeStream } from '../cli/fake-stream.js';
+import { FakeStream } from '../terminal/fake-stream.js';
 
 /** `sextet sim` prints the time and the node before each line. */
 const PREFIX_WIDTH = 16;

@@ -169,5 +169,5 @@ export const EXEMPT: readonly Exemption[] = [
   { rule: 'shortLines', path: /^src\/embed\/control\/actions\.ts$/, reason: ROWS },
   { rule: 'shortLines', path: /^src\/node\/config\/table\.ts$/, reason: ROWS },
   { rule: 'shortLines', path: /^test\/mutation\/(mutations|admin|copy|proxy-sim)\.mjs$/, reason: ROWS },
-  { rule: 'shortLines', path: /^test\/copy\/plan\.test\.ts$/, reason: ROWS },
+  { rule: 'shortLines', path: /^test\/copy\/core\/plan\.test\.ts$/, reason: ROWS },
 ];

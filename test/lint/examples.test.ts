@@ -23,18 +23,18 @@ describe.each(EXAMPLES)('examples/%s', (name) => {
     expect(read('docs/testing/RECIPES.md') + read('docs/testing/DEVELOPMENT.md')).toMatch(
       new RegExp(`\`examples/${name}[/\`]`),
     );
-    expect(read('test/conformance/examples/run.mjs')).toMatch(new RegExp(`\n  ${name}: |'${name}': `));
+    expect(read('test/integration/examples/run.mjs')).toMatch(new RegExp(`\n  ${name}: |'${name}': `));
   });
 
   test('depends only on the versions that CI installs, and not on sextet from a registry', () => {
     if (existsSync(new URL(`examples/${name}/requirements.txt`, ROOT))) {
       const required = lines(`examples/${name}/requirements.txt`);
       const pinned = name === 'fastapi' ? 'pytest/recipes.txt' : 'packages/requirements.txt';
-      expect(lines(`test/conformance/${pinned}`)).toEqual(expect.arrayContaining(required));
+      expect(lines(`test/integration/${pinned}`)).toEqual(expect.arrayContaining(required));
     } else {
       const { dependencies, devDependencies } = JSON.parse(read(`examples/${name}/package.json`));
       const folder = ['search', 'nextjs'].includes(name) ? `examples/${name}` : 'runners';
-      const pinned = JSON.parse(read(`test/conformance/${folder}/package-lock.json`)).packages[''].dependencies;
+      const pinned = JSON.parse(read(`test/integration/${folder}/package-lock.json`)).packages[''].dependencies;
       expect(pinned).toMatchObject({ ...dependencies, ...devDependencies });
       expect(pinned).not.toHaveProperty('sextet');
     }

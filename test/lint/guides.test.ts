@@ -2,8 +2,8 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import { listPages } from '../../scripts/manual.mjs';
-import { freeRange } from '../conformance/guides/ports.mjs';
-import { exitCodeOf, firstMissingLine, matchesOutput, stepsOf } from '../conformance/guides/transcript.mjs';
+import { freeRange } from '../release/guides/ports.mjs';
+import { exitCodeOf, firstMissingLine, matchesOutput, stepsOf } from '../release/guides/transcript.mjs';
 
 const read = (path: string): string => readFileSync(new URL(`../../${path}`, import.meta.url), 'utf8');
 

@@ -1,12 +1,12 @@
 /** Compares what the manual says of the official suites with their baselines and runners. */
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { readList } from '../conformance/baseline.mjs';
-import { HARNESS_CHANGES } from '../conformance/suite.mjs';
+import { readList } from '../conformance/official/baseline.mjs';
+import { HARNESS_CHANGES } from '../conformance/official/suite.mjs';
 import { PARTS } from '../parts.mjs';
 
 const read = (path) => readFileSync(new URL(`../../${path}`, import.meta.url), 'utf8');
-const list = (path) => readList(new URL(`../conformance/${path}.txt`, import.meta.url));
+const list = (path) => readList(new URL(`../conformance/official/${path}.txt`, import.meta.url));
 const format = (count) => count.toLocaleString('en-US');
 
 const page = read('docs/conformance/CONFORMANCE.md');
@@ -25,7 +25,7 @@ const COUNTS = {
   'Redis 7.0, external on one cluster node': compared('passing-cluster'),
   'Redis 7.0, `runtest-cluster`': alone('passing-runtest-cluster'),
   'Redis 7.0, `runtest-cluster`, half of the nodes real': alone('passing-runtest-cluster-alternate'),
-  'Redis 7.0, `runtest-sentinel`': alone('sentinel/passing'),
+  'Redis 7.0, `runtest-sentinel`': alone('../sentinel/passing'),
   'Valkey 9, spawned': compared('profiles/valkey-9/passing-spawned'),
   'Valkey 9, `unit/cluster`': compared('profiles/valkey-9/passing-cluster'),
   'Valkey 9, `runtest-sentinel`': alone('profiles/valkey-9/passing-sentinel'),

@@ -1,6 +1,6 @@
 /**
  * Tests how a node behaves when the JavaScript heap is nearly full. The heap is simulated here;
- * test/conformance/limits/heap.mjs fills a real heap.
+ * test/integration/limits/heap.mjs fills a real heap.
  */
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { ERRORS } from '../../src/base/errors.js';

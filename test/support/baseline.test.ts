@@ -11,8 +11,8 @@ import {
   readReasons,
   reasonFor,
   writeList,
-} from '../conformance/baseline.mjs';
-import { readInstances, readOutput } from '../conformance/unit.mjs';
+} from '../conformance/official/baseline.mjs';
+import { readInstances, readOutput } from '../conformance/official/unit.mjs';
 
 const SUITE_OUTPUT = `Starting test server at port 21079
 [ready]: 4242
@@ -124,7 +124,7 @@ test('grown() adds newly passing tests to the baseline and never removes any', (
 });
 
 describe('the checked-in lists', () => {
-  const path = (name: string) => join(import.meta.dirname, '../conformance', `${name}.txt`);
+  const path = (name: string) => join(import.meta.dirname, '../conformance/official', `${name}.txt`);
   const missing = readReasons(path('missing'));
 
   test.each([

@@ -6,7 +6,7 @@ describe.each([
   ['bench', 'bench/bench.mjs'],
   ['bench:publish', 'bench/publish/publish.mjs'],
   ['check', 'scripts/check.mjs'],
-  ['conformance', 'test/conformance/run.mjs'],
+  ['conformance', 'test/conformance/official/run.mjs'],
   ['release', 'scripts/release/release.mjs'],
   ['release:prepare', 'scripts/release/prepare.mjs'],
   ['test:long', 'scripts/run-parts.mjs'],

@@ -7,10 +7,11 @@ import { describe, expect, onTestFinished, test } from 'vitest';
 import { affectedTests } from '../../scripts/affected-tests.mjs';
 import { runParts, selectParts } from '../../scripts/part-runner.mjs';
 import { AREAS, partsOfAreas } from '../areas.mjs';
-import { shardOf } from '../conformance/unit-queue.mjs';
+import { shardOf } from '../conformance/official/unit-queue.mjs';
 import { PARTS } from '../parts.mjs';
 
 const ROOT = join(import.meta.dirname, '..', '..');
+const RUNNER_DIRECTORIES = ['test/conformance/', 'test/integration/', 'test/release/'];
 
 function directoryWith(files: Record<string, string>): string {
   const dir = mkdtempSync(join(tmpdir(), 'sextet-parts-'));
@@ -137,16 +138,16 @@ describe('the PARTS table of test suites', () => {
     expect(starts.filter((start) => !files.some((file) => file.startsWith(start)))).toEqual([]);
   });
 
-  test('includes every runner in test/conformance', () => {
+  test.each(RUNNER_DIRECTORIES)('includes every runner in %s', (dir) => {
     // These only measure.
     const exempt = ['replication/measure.mjs', 'replication/stalls.mjs'];
-    const files = readdirSync(join(ROOT, 'test/conformance'), { recursive: true, encoding: 'utf8' })
+    const files = readdirSync(join(ROOT, dir), { recursive: true, encoding: 'utf8' })
       .map((path) => path.replaceAll('\\', '/'))
       .filter((path) => /\.(mjs|ts)$/.test(path) && !path.includes('node_modules') && !exempt.includes(path))
-      .map((path) => `test/conformance/${path}`);
+      .map((path) => `${dir}${path}`);
     // A runner shows its own command line in its header.
     const runners = files.filter((path) => readFileSync(join(ROOT, path), 'utf8').includes(` ${path}`));
-    expect(runners.length).toBeGreaterThan(20);
+    expect(runners.length).toBeGreaterThan(2);
     expect(runners.filter((path) => !programs.has(path))).toEqual([]);
   });
 });
@@ -165,7 +166,7 @@ test('each Vitest file runs in exactly one part, and each one that needs a brows
   const files = ['src', 'test']
     .flatMap((dir) => readdirSync(join(ROOT, dir), { recursive: true }).map((path) => `${dir}/${path}`))
     .map((path) => path.replaceAll('\\', '/'))
-    .filter((path) => /\.(test|spec)\.\w+$/.test(path) && !path.startsWith('test/conformance/'));
+    .filter((path) => /\.(test|spec)\.\w+$/.test(path) && !RUNNER_DIRECTORIES.some((dir) => path.startsWith(dir)));
   expect(selected.sort()).toEqual(files.sort());
 
   const filters = PARTS.find(({ name }) => name === 'browser').release[0].split(' ');

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { PassageIndex } from '../conformance/words/passages.mjs';
-import { textOf } from '../conformance/words/texts.mjs';
+import { PassageIndex } from '../release/words/passages.mjs';
+import { textOf } from '../release/words/texts.mjs';
 
 const SENTENCE = 'The kettle boiled %lld times before anybody came to pour the tea.';
 const index = new PassageIndex(40);

@@ -4,7 +4,7 @@ import { appendFileSync, cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, w
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { deservesSecondRun } from '../conformance/unit-queue.mjs';
+import { deservesSecondRun } from '../conformance/official/unit-queue.mjs';
 import { PROJECT } from './programs.mjs';
 
 const QUEUE = ['unit-queue.mjs', 'baseline.mjs', 'durations.json'];
@@ -12,8 +12,8 @@ const RUNNER = `
 import { appendFileSync, readFileSync } from 'node:fs';
 import { setImmediate } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
-import { readList } from './test/conformance/baseline.mjs';
-import { queueOptions, runUnits, summarize } from './test/conformance/unit-queue.mjs';
+import { readList } from './test/conformance/official/baseline.mjs';
+import { queueOptions, runUnits, summarize } from './test/conformance/official/unit-queue.mjs';
 import { skipRun } from './test/support/checks.mjs';
 const { values: options } = parseArgs({ options: { ...queueOptions(1), mode: { type: 'string' } } });
 let running = 0;
@@ -43,7 +43,12 @@ summarize(await runUnits({ suite: '', units: ['1', '2'], options, lists, prepare
 function project() {
   const cwd = mkdtempSync(join(tmpdir(), 'sextet-suites-'));
   onTestFinished(() => rmSync(cwd, { recursive: true }));
-  for (const path of ['scripts', 'test/support', 'test/areas.mjs', ...QUEUE.map((name) => `test/conformance/${name}`)])
+  for (const path of [
+    'scripts',
+    'test/support',
+    'test/areas.mjs',
+    ...QUEUE.map((name) => `test/conformance/official/${name}`),
+  ])
     cpSync(join(PROJECT, path), join(cwd, path), { recursive: true });
   const append = (path: string, text: string) => {
     mkdirSync(dirname(join(cwd, path)), { recursive: true });

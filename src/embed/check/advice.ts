@@ -1,5 +1,5 @@
 /**
- * The advice of the cluster check. Each row needs a case in test/conformance/packages/check-advice-cases.mjs, which
+ * The advice of the cluster check. Each row needs a case in test/integration/packages/check-advice-cases.mjs, which
  * follows it with real clients on three real shards.
  */
 import { KINDS, type Occurrence } from './kinds.js';

@@ -1,6 +1,6 @@
 /**
  * Decides which commands of a standalone server would go wrong on a cluster of the same profile. It assumes that any
- * two slots may be on different nodes. test/conformance/packages/check-commands.mjs compares it with real clusters.
+ * two slots may be on different nodes. test/integration/packages/check-commands.mjs compares it with real clusters.
  */
 import { describeRule, isEnforced, type Restriction, type Service } from '../../base/services/rule.js';
 import { databasesNamedBy } from '../../commands/arguments.js';

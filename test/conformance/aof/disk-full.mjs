@@ -14,7 +14,7 @@ import { expect, skipRun } from '../../support/checks.mjs';
 import { callOnce, Client } from '../../support/client.mjs';
 import { startServer } from '../../support/launcher.mjs';
 import { until } from '../../support/until.mjs';
-import { runSuites } from '../suites.mjs';
+import { runSuites } from '../../support/suites.mjs';
 
 const NO_SPACE = 'No space left on device';
 const CLOSED = '(connection closed)';

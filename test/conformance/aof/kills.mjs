@@ -19,7 +19,7 @@ import { Checks } from '../../support/checks.mjs';
 import { Client } from '../../support/client.mjs';
 import { startServer, stopAll } from '../../support/launcher.mjs';
 import { until } from '../../support/until.mjs';
-import { wholeNumber } from '../slice.mjs';
+import { wholeNumber } from '../../support/slice.mjs';
 
 const WRITERS = 8;
 const IN_FLIGHT = 4;

@@ -32,7 +32,7 @@ import { printSummary } from '../../support/checks.mjs';
 import { CommandRunner } from '../../support/command-runner.js';
 import { until } from '../../support/until.mjs';
 import { randomCommands, type RealServer, withRealServer } from '../rdb/real.js';
-import { FakeStream } from '../../cli/fake-stream.js';
+import { FakeStream } from '../../terminal/fake-stream.js';
 
 type RandomSource = () => number;
 type Command = (string | Buffer)[];

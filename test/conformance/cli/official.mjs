@@ -9,11 +9,11 @@ import { join } from 'node:path';
 import { parseCommandLine } from '../../../scripts/command-line.mjs';
 import { printSummary } from '../../support/checks.mjs';
 import { PROJECT } from '../../support/programs.mjs';
-import { describeProblems, findProblems, readList } from '../baseline.mjs';
-import { endRuns, finish } from '../harness.mjs';
-import { getSuite, makeWorkDir } from '../suite.mjs';
-import { runUnit } from '../unit.mjs';
-import { reserveWorker } from '../unit-queue.mjs';
+import { describeProblems, findProblems, readList } from '../official/baseline.mjs';
+import { endRuns, finish } from '../../support/harness.mjs';
+import { getSuite, makeWorkDir } from '../official/suite.mjs';
+import { runUnit } from '../official/unit.mjs';
+import { reserveWorker } from '../official/unit-queue.mjs';
 
 const UNIT = 'integration/redis-cli';
 
@@ -28,7 +28,7 @@ await finish(async () => {
   renameSync(join(workDir, 'shims/redis-cli'), join(workDir, 'src/redis-cli'));
   const unit = { workDir, unit: UNIT, port: 0, worker, limitMs: 300_000, skip: [] };
   const { passed, failed, ending, crashReports } = await runUnit(unit);
-  const baseline = readList(join(import.meta.dirname, '..', 'real-spawned.txt'));
+  const baseline = readList(join(import.meta.dirname, '../official/real-spawned.txt'));
   const problems = findProblems({ unit: UNIT, passed, failed, ending, crashReports }, { baseline });
   for (const line of describeProblems({ problems, failed })) console.log(line);
   for (const { name, why } of failed) console.log(`${name}\n${why}`);

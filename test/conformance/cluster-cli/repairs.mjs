@@ -5,7 +5,7 @@ import { expectMatch, expectSame } from '../../support/checks.mjs';
 import { untilAgreed } from '../../support/cluster.mjs';
 import { until } from '../../support/until.mjs';
 import { withTempDir } from '../cluster/nodes.mjs';
-import { sliceOf } from '../slice.mjs';
+import { sliceOf } from '../../support/slice.mjs';
 
 /** Returns operations on an unused slot of `owner`. */
 async function nextSlot(trial, owner) {

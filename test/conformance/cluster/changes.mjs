@@ -20,7 +20,7 @@ import { Checks, expect, expectSame } from '../../support/checks.mjs';
 import { formCluster, startNodes, untilAgreed } from '../../support/cluster.mjs';
 import { PROJECT } from '../../support/launcher.mjs';
 import { until } from '../../support/until.mjs';
-import { wholeNumber } from '../slice.mjs';
+import { wholeNumber } from '../../support/slice.mjs';
 import { withTempDir } from './nodes.mjs';
 
 const KEYS = 30_000;

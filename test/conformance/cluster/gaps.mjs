@@ -13,8 +13,8 @@ import { callOnce } from '../../support/client.mjs';
 import { startServer } from '../../support/launcher.mjs';
 import { REFERENCE_OF } from '../../support/programs.mjs';
 import { until } from '../../support/until.mjs';
-import { sliceOf } from '../slice.mjs';
-import { runSuites } from '../suites.mjs';
+import { sliceOf } from '../../support/slice.mjs';
+import { runSuites } from '../../support/suites.mjs';
 import { clusterInfo, clusterNodes, untilOk, withTempDir } from './nodes.mjs';
 
 const WAIT_MS = 30_000;

@@ -2,7 +2,7 @@
 import { spawn } from 'node:child_process';
 import { expect, expectMatch, expectSame } from '../../support/checks.mjs';
 import { until } from '../../support/until.mjs';
-import { clientOptions } from '../tls.mjs';
+import { clientOptions } from '../../support/tls.mjs';
 import { cli, clusterNodes, clusterSlots, commandLine, redisCli, runCli, typeInto } from './nodes.mjs';
 
 const AGREE_LIMIT_MS = 20_000;

@@ -16,7 +16,7 @@ import { Checks, expect, expectSame } from '../../support/checks.mjs';
 import { formCluster, startNodes, untilAgreed } from '../../support/cluster.mjs';
 import { freePort, PROJECT, startServer, stopAll } from '../../support/launcher.mjs';
 import { until } from '../../support/until.mjs';
-import { makeCredentials } from '../tls.mjs';
+import { makeCredentials } from '../../support/tls.mjs';
 import { withTempDir } from './nodes.mjs';
 
 const { values: options } = parseArgs({

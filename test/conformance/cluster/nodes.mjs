@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { expectMatch } from '../../support/checks.mjs';
 import { formCluster, startNodes } from '../../support/cluster.mjs';
 import { until } from '../../support/until.mjs';
-import { operatorOptions } from '../users.mjs';
+import { operatorOptions } from '../../support/users.mjs';
 
 /**
  * The client of all these helpers. A runner may choose another `program`, end it with a `signal`, and collect the

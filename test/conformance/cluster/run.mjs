@@ -11,7 +11,7 @@
  * themselves. Needs redis-server, redis-cli and python3-redis; a missing program is a failure, not a skip.
  */
 import { IMPORT } from '../redis-cli/areas/fix.mjs';
-import { runSuites } from '../suites.mjs';
+import { runSuites } from '../../support/suites.mjs';
 import { checkManualSetup } from './by-hand.mjs';
 import { needPython, throughPython } from './keys.mjs';
 import { checkMixed } from './mixed.mjs';

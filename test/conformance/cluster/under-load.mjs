@@ -16,7 +16,7 @@ import { printSummary } from '../../support/checks.mjs';
 import { startCluster } from '../../support/cluster.mjs';
 import { stopAll } from '../../support/launcher.mjs';
 import { until } from '../../support/until.mjs';
-import { wholeNumber } from '../slice.mjs';
+import { wholeNumber } from '../../support/slice.mjs';
 import { manageInteractively, expectClean, manage, manageOk, addressOf, slotCounts } from './managed.mjs';
 import { cli, withTempDir, untilOk } from './nodes.mjs';
 import { Counter, WaitingWriter } from './writers.mjs';

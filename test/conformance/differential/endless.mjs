@@ -14,7 +14,7 @@ import { parseArgs } from 'node:util';
 import { Checks } from '../../support/checks.mjs';
 import { startServer, stopAll } from '../../support/launcher.mjs';
 import { until } from '../../support/until.mjs';
-import { SLICE_OPTIONS, sliceOf } from '../slice.mjs';
+import { SLICE_OPTIONS, sliceOf } from '../../support/slice.mjs';
 
 const CONFIG = { 'busy-reply-threshold': '100' };
 /** A server that is expected to hang must stay silent this long. All other waits end with a reply. */

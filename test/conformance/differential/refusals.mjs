@@ -14,7 +14,7 @@ import { Checks } from '../../support/checks.mjs';
 import { freePort, startServer, stopAll } from '../../support/launcher.mjs';
 import { decodeTagged } from '../../support/resp.mjs';
 import { until } from '../../support/until.mjs';
-import { SLICE_OPTIONS, sliceOf } from '../slice.mjs';
+import { SLICE_OPTIONS, sliceOf } from '../../support/slice.mjs';
 
 const ORPHAN = `REPLICAOF 127.0.0.1 ${await freePort()}`;
 const FULL = 'CONFIG SET maxmemory 1';

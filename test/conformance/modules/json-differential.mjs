@@ -11,7 +11,7 @@ import { isDeepStrictEqual, parseArgs } from 'node:util';
 import { printSummary } from '../../support/checks.mjs';
 import { stopAll } from '../../support/launcher.mjs';
 import { decode, decodeTagged } from '../../support/resp.mjs';
-import { finish } from '../harness.mjs';
+import { finish } from '../../support/harness.mjs';
 import { JsonGenerator, KEYS } from './json-generator.mjs';
 import { startWithModules } from './real-modules.mjs';
 

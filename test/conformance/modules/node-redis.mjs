@@ -14,7 +14,7 @@ import { startCluster, untilAgreed } from '../../support/cluster.mjs';
 import { stopAll } from '../../support/launcher.mjs';
 import { until } from '../../support/until.mjs';
 import { clusterNodes, withTempDir } from '../cluster/nodes.mjs';
-import { finish } from '../harness.mjs';
+import { finish } from '../../support/harness.mjs';
 import { realModulePath } from './real-modules.mjs';
 
 const { values: options } = parseArgs({ options: { server: { type: 'string', default: 'ours' } } });

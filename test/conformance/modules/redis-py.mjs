@@ -6,7 +6,7 @@
 import { parseArgs } from 'node:util';
 import { printSummary } from '../../support/checks.mjs';
 import { stopAll } from '../../support/launcher.mjs';
-import { finish, runGroup } from '../harness.mjs';
+import { finish, runGroup } from '../../support/harness.mjs';
 import { startWithModules } from './real-modules.mjs';
 import { fetchRedisPy } from './redis-py-source.mjs';
 

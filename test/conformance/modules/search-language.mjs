@@ -13,7 +13,7 @@ import { isDeepStrictEqual, parseArgs } from 'node:util';
 import { seeded } from '../../golden/seeded.mjs';
 import { printSummary } from '../../support/checks.mjs';
 import { stopAll } from '../../support/launcher.mjs';
-import { finish } from '../harness.mjs';
+import { finish } from '../../support/harness.mjs';
 import { startWithModules } from './real-modules.mjs';
 import { GENERATORS, normalize, setUpCommands } from './search-language-cases.mjs';
 

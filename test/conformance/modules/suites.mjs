@@ -11,8 +11,8 @@ import { parseArgs } from 'node:util';
 import { fetchPackages } from '../../../scripts/fetch-packages.mjs';
 import { printSummary } from '../../support/checks.mjs';
 import { PROJECT, stopAll } from '../../support/launcher.mjs';
-import { finish, runGroup } from '../harness.mjs';
-import { getArchive, SUITES } from '../profiles/suites.mjs';
+import { finish, runGroup } from '../../support/harness.mjs';
+import { getArchive, SUITES } from '../official/profiles/suites.mjs';
 import { startWithModules } from './real-modules.mjs';
 import { fetchRedisPy } from './redis-py-source.mjs';
 

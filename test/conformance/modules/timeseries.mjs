@@ -9,7 +9,7 @@ import { startProxy } from '../../support/proxy.mjs';
 import { decode } from '../../support/resp.mjs';
 import { until } from '../../support/until.mjs';
 import { Scene } from '../copy/guarantees/scene.mjs';
-import { finish } from '../harness.mjs';
+import { finish } from '../../support/harness.mjs';
 import { agree } from '../vectors/cases.mjs';
 import { drawFrom, times } from '../vectors/draw.mjs';
 import { AGGREGATORS } from '../vectors/series-cases.mjs';

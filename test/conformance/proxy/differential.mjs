@@ -17,7 +17,7 @@ import { startServer, stopAll } from '../../support/launcher.mjs';
 import { REFERENCE_OF } from '../../support/programs.mjs';
 import { decodeTagged, encode } from '../../support/resp.mjs';
 import { until } from '../../support/until.mjs';
-import { finish } from '../harness.mjs';
+import { finish } from '../../support/harness.mjs';
 import { FIXTURE, JUNK, LIMITS, SESSIONS } from './sessions.mjs';
 import { profilesOf, startProxiedCluster } from './stage.mjs';
 

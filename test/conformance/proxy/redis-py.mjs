@@ -15,7 +15,7 @@ import { parseArgs } from 'node:util';
 import { printSummary } from '../../support/checks.mjs';
 import { stopAll } from '../../support/launcher.mjs';
 import { withTempDir } from '../cluster/nodes.mjs';
-import { finish, runGroup } from '../harness.mjs';
+import { finish, runGroup } from '../../support/harness.mjs';
 import { fetchRedisPy } from '../modules/redis-py-source.mjs';
 import { profilesOf, startProxiedCluster } from './stage.mjs';
 

@@ -12,7 +12,7 @@ import { ServerWithFiles } from '../../node/persistence/server-with-files.js';
 import { FIRST_LINES } from '../../persistence/functions/samples.js';
 import { feedAll, handMade, startLoading } from '../../persistence/files.js';
 import { Checks } from '../../support/checks.mjs';
-import { sliceOf } from '../slice.mjs';
+import { sliceOf } from '../../support/slice.mjs';
 import { checkRdb, removeDir, type RealServer, makeTempDir, withRealServer } from './real.js';
 
 const golden = (name: string): Buffer => readFileSync(new URL(`../../golden/rdb/${name}`, import.meta.url));

@@ -16,7 +16,7 @@ import { isPortFree, withServer } from '../../support/launcher.mjs';
 import { installedRedis, PROJECT } from '../../support/programs.mjs';
 import { until } from '../../support/until.mjs';
 import { run, withTempDir } from '../cluster/nodes.mjs';
-import { runSuites } from '../suites.mjs';
+import { runSuites } from '../../support/suites.mjs';
 import { AREAS } from './areas.mjs';
 import { CORRUPTIONS, FAULTS } from './faults.mjs';
 import { withRelay } from './relay.mjs';

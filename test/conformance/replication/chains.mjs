@@ -2,7 +2,7 @@
  * Checks chained replication: a sub-replica must receive the top primary's stream unchanged, for each mix of servers.
  */
 import { expectSame } from '../../support/checks.mjs';
-import { sliceOf } from '../slice.mjs';
+import { sliceOf } from '../../support/slice.mjs';
 import { Peer, expectInSync } from './servers.mjs';
 import { commands, randomInts, seedOf, writeOn } from './traffic.mjs';
 

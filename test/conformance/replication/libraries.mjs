@@ -9,7 +9,7 @@ import { join } from 'node:path';
 import { expectMatch, expectSame } from '../../support/checks.mjs';
 import { encode } from '../../support/resp.mjs';
 import { until } from '../../support/until.mjs';
-import { sliceOf } from '../slice.mjs';
+import { sliceOf } from '../../support/slice.mjs';
 import { Peer, expectInSync } from './servers.mjs';
 
 const LIMIT_MS = 15_000;

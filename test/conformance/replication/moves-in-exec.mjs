@@ -13,7 +13,7 @@ import { Listener, SETTINGS } from '../../golden/propagation/listener.mjs';
 import { expectSame } from '../../support/checks.mjs';
 import { encode } from '../../support/resp.mjs';
 import { until } from '../../support/until.mjs';
-import { sliceOf } from '../slice.mjs';
+import { sliceOf } from '../../support/slice.mjs';
 import { Peer } from './servers.mjs';
 
 const CONFIG = {

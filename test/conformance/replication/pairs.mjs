@@ -1,7 +1,7 @@
 /** Checks syncs, broken links and promotions for each pairing of sextet and Redis as primary and replica. */
 import { expect, expectSame } from '../../support/checks.mjs';
 import { until } from '../../support/until.mjs';
-import { sliceOf } from '../slice.mjs';
+import { sliceOf } from '../../support/slice.mjs';
 import { Peer, expectInSync } from './servers.mjs';
 import { commands, randomInts, seedOf, writeOn } from './traffic.mjs';
 

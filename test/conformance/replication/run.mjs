@@ -9,7 +9,7 @@
  *
  * `--only pairs` selects suites. Needs redis-server, redis-cli and redis-check-rdb.
  */
-import { runSuites } from '../suites.mjs';
+import { runSuites } from '../../support/suites.mjs';
 import { checkChains } from './chains.mjs';
 import { checkAdminCommands } from './admin-commands.mjs';
 import { checkLibraries } from './libraries.mjs';

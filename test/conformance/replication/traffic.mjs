@@ -6,7 +6,7 @@
 import { seeded } from '../../golden/seeded.mjs';
 import { encode } from '../../support/resp.mjs';
 import { until } from '../../support/until.mjs';
-import { wholeNumber } from '../slice.mjs';
+import { wholeNumber } from '../../support/slice.mjs';
 
 const KEYS = 150;
 

@@ -13,7 +13,7 @@ import { moveSlot, startCluster, untilAgreed } from '../../support/cluster.mjs';
 import { startServer, stopAll } from '../../support/launcher.mjs';
 import { startProxy } from '../../support/proxy.mjs';
 import { until } from '../../support/until.mjs';
-import { finish } from '../harness.mjs';
+import { finish } from '../../support/harness.mjs';
 import { GENERATORS, setUpCommands } from '../modules/search-language-cases.mjs';
 import { SearchGenerator } from './generator.mjs';
 

@@ -18,7 +18,7 @@ import { Checks } from '../../support/checks.mjs';
 import { callOnce } from '../../support/client.mjs';
 import { serverCommand, startServer, stopAll } from '../../support/launcher.mjs';
 import { until } from '../../support/until.mjs';
-import { finish } from '../harness.mjs';
+import { finish } from '../../support/harness.mjs';
 import { failOverUnderWrites, NAME, primaryPortOf, startDeployment, untilSwitched } from './deployment.mjs';
 
 const OURS = ['ours', 'ours', 'ours'];

@@ -5,7 +5,7 @@
  *      [--profile redis-7.0|valkey-9|redis-8] [--unit 02,05] [--tls] [--update] [--show]
  *
  * Each unit gets new processes, because a failed check would otherwise fail the later units. With `alternate`, the
- * instances with an odd number are Debian's. ../unit-queue.mjs has more options.
+ * instances with an odd number are Debian's. ../official/unit-queue.mjs has more options.
  * The logs of a failed unit are kept in `build/sentinel/`. Each profile has one baseline for every combination:
  * `passing.txt` here, or `passing-sentinel.txt` in its directory. `alternate` and `--tls` need the default profile.
  *
@@ -18,9 +18,9 @@ import { basename, join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { Missing } from '../../../scripts/apt.mjs';
 import { PROJECT, serverCommand } from '../../support/programs.mjs';
-import { countNames, describeProblems, grown, readList, reasonFor, writeList } from '../baseline.mjs';
-import { findCrashReports } from '../crash-reports.mjs';
-import { endRuns, finish, runGroup } from '../harness.mjs';
+import { countNames, describeProblems, grown, readList, reasonFor, writeList } from '../official/baseline.mjs';
+import { findCrashReports } from '../official/crash-reports.mjs';
+import { endRuns, finish, runGroup } from '../../support/harness.mjs';
 import {
   allowSlowStarts,
   DEFAULT_PROFILE,
@@ -30,12 +30,12 @@ import {
   profileListPath,
   readExcuses,
   selectUnits,
-} from '../instance-suites.mjs';
-import { SUITES } from '../profiles/suites.mjs';
-import { generateCertificates } from '../server-wrapper.mjs';
-import { replaceOnce } from '../suite.mjs';
-import { queueOptions, runUnits, summarize } from '../unit-queue.mjs';
-import { readInstances } from '../unit.mjs';
+} from '../official/instance-suites.mjs';
+import { SUITES } from '../official/profiles/suites.mjs';
+import { generateCertificates } from '../official/server-wrapper.mjs';
+import { replaceOnce } from '../official/suite.mjs';
+import { queueOptions, runUnits, summarize } from '../official/unit-queue.mjs';
+import { readInstances } from '../official/unit.mjs';
 
 const { values: options } = parseArgs({
   options: {

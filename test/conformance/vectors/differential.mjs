@@ -12,7 +12,7 @@ import { parseArgs } from 'node:util';
 import { Checks } from '../../support/checks.mjs';
 import { Client } from '../../support/client.mjs';
 import { stopAll } from '../../support/launcher.mjs';
-import { finish } from '../harness.mjs';
+import { finish } from '../../support/harness.mjs';
 import { startWithModules } from '../modules/real-modules.mjs';
 import { agree, FAMILIES, goldenFile, profileOf, RECORDED } from './cases.mjs';
 import { KEYS } from './set-cases.mjs';

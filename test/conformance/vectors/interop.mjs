@@ -10,7 +10,7 @@ import { Client } from '../../support/client.mjs';
 import { moveSlot, startCluster } from '../../support/cluster.mjs';
 import { PROJECT, startServer, stopAll } from '../../support/launcher.mjs';
 import { until } from '../../support/until.mjs';
-import { finish } from '../harness.mjs';
+import { finish } from '../../support/harness.mjs';
 import { blobOf, drawFrom, times } from './draw.mjs';
 
 const DEBUG = { 'enable-debug-command': 'yes', 'repl-diskless-sync-delay': 0 };

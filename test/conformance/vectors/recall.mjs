@@ -13,7 +13,7 @@ import { Client } from '../../support/client.mjs';
 import { stopAll } from '../../support/launcher.mjs';
 import { decode } from '../../support/resp.mjs';
 import { until } from '../../support/until.mjs';
-import { finish } from '../harness.mjs';
+import { finish } from '../../support/harness.mjs';
 import { startWithModules } from '../modules/real-modules.mjs';
 import { blobOf } from './draw.mjs';
 import { CASES, dataOf, EF_CONSTRUCTION, K, titleOf } from './recall-cases.mjs';

@@ -14,9 +14,9 @@ import { SUBCOMMANDS } from '../../../src/cli/subcommands.js';
 import { Terminal } from '../../../src/terminal/terminal.js';
 import { DevClient } from '../../../src/embed/dev/client.js';
 import { ClusterDirectory } from '../../../src/deploy/directory/cluster-directory.js';
-import { FakeStream } from '../../cli/fake-stream.js';
+import { FakeStream } from '../../terminal/fake-stream.js';
 import { freePort, startServer } from '../../support/launcher.mjs';
-import { closeServers, serve } from '../../tools/mock-server.js';
+import { closeServers, serve } from '../../support/mock-server.js';
 import { CLI_PATH, ROOT, RunningProcess } from './cli-runner.js';
 
 vi.mock('../../../src/terminal/stop-request.js', async () => (await import('./mocks.js')).stopRequest());

@@ -1,7 +1,7 @@
 /** After a rejected login, each tool explains how it has decoded the password in its URL. */
 import { afterAll, expect, test } from 'vitest';
 import { runCli } from '../../conformance/copy/deployments.mjs';
-import { closeServers, serve } from '../../tools/mock-server.js';
+import { closeServers, serve } from '../../support/mock-server.js';
 
 const { port } = await serve(() => '-WRONGPASS invalid username-password pair or user is disabled.\r\n');
 const SENTINEL = `redis+sentinel://127.0.0.1:${port}/group?sentinel-password=se+cret`;

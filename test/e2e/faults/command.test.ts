@@ -7,7 +7,7 @@ import { listeningPortsOf } from '../../../src/deploy/running/listeners.js';
 import { callOnce } from '../../support/client.mjs';
 import { mayUse } from '../../support/programs.mjs';
 import { CLI_PATH, ENVIRONMENT } from '../cli/cli-runner.js';
-import { Project } from '../cli/project.js';
+import { Project } from '../deploy/project.js';
 
 const onLinux = test.skipIf(process.platform !== 'linux');
 const faultsOf = (project: Project) => JSON.parse(project.ok('fault --json'));

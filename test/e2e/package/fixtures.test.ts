@@ -1,7 +1,7 @@
 /**
  * Runs the test-runner fixtures, including their examples in the docs, in a project that has installed the package.
  * Jest is not a dependency, so Vitest with `--globals` runs the `sextet/jest` tests.
- * The real Jest and Mocha run in test/conformance/runners.
+ * The real Jest and Mocha run in test/integration/runners.
  */
 import { copyFileSync, mkdtempSync, readFileSync, realpathSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';

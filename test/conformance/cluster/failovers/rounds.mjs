@@ -19,9 +19,9 @@ import { seeded } from '../../../golden/seeded.mjs';
 import { printSummary } from '../../../support/checks.mjs';
 import { stopAll } from '../../../support/launcher.mjs';
 import { until } from '../../../support/until.mjs';
-import { wholeNumber } from '../../slice.mjs';
-import { encryptAll } from '../../tls.mjs';
-import { connectClient, limitAll } from '../../users.mjs';
+import { wholeNumber } from '../../../support/slice.mjs';
+import { encryptAll } from '../../../support/tls.mjs';
+import { connectClient, limitAll } from '../../../support/users.mjs';
 import { withTempDir } from '../nodes.mjs';
 import { RETRY_MS, Shards, SlotConnection } from './shards.mjs';
 

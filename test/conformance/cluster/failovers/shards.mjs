@@ -9,7 +9,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { startCluster } from '../../../support/cluster.mjs';
 import { until } from '../../../support/until.mjs';
-import { connectClient, operatorLogin } from '../../users.mjs';
+import { connectClient, operatorLogin } from '../../../support/users.mjs';
 import { cli } from '../nodes.mjs';
 
 /** The pause before a client retries after an error. */

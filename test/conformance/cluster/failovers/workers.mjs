@@ -18,9 +18,9 @@ import { needPrograms } from '../../../../scripts/apt.mjs';
 import { Checks, expect } from '../../../support/checks.mjs';
 import { stopAll } from '../../../support/launcher.mjs';
 import { until } from '../../../support/until.mjs';
-import { finish } from '../../harness.mjs';
-import { endOn } from '../../suites.mjs';
-import { wholeNumber } from '../../slice.mjs';
+import { finish } from '../../../support/harness.mjs';
+import { endOn } from '../../../support/suites.mjs';
+import { wholeNumber } from '../../../support/slice.mjs';
 import { withTempDir } from '../nodes.mjs';
 import { RETRY_MS, Shards, SlotConnection } from './shards.mjs';
 

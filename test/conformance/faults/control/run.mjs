@@ -12,7 +12,7 @@ import { needFile } from '../../../../scripts/apt.mjs';
 import { expectSame, printSummary } from '../../../support/checks.mjs';
 import { serverCommand } from '../../../support/programs.mjs';
 import { run, withTempDir } from '../../cluster/nodes.mjs';
-import { runSuites } from '../../suites.mjs';
+import { runSuites } from '../../../support/suites.mjs';
 import { createNetwork, startSextet, startValkey } from './clusters.mjs';
 import { FIRST_WRITE, play } from './stories.mjs';
 

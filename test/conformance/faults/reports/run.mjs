@@ -11,7 +11,7 @@ import { fetchPackages, NPM_CALL } from '../../../../scripts/fetch-packages.mjs'
 import { expect, expectMatch } from '../../../support/checks.mjs';
 import { PROJECT } from '../../../support/programs.mjs';
 import { run, withTempDir } from '../../cluster/nodes.mjs';
-import { runSuites } from '../../suites.mjs';
+import { runSuites } from '../../../support/suites.mjs';
 
 const DIR = join(PROJECT, 'build/packages/fault-reports');
 const LIMIT_MS = 180_000;

@@ -2,7 +2,7 @@
 import { randomBytes } from 'node:crypto';
 import { join } from 'node:path';
 import { freePort } from '../../../support/launcher.mjs';
-import { makeCredentials } from '../../tls.mjs';
+import { makeCredentials } from '../../../support/tls.mjs';
 import { settingUp } from '../problems.mjs';
 import { OTHER_DB } from '../servers.mjs';
 import { check } from '../session.mjs';

@@ -11,8 +11,8 @@ import { parseArgs } from 'node:util';
 import { fetchPackages } from '../../../../scripts/fetch-packages.mjs';
 import { printSummary } from '../../../support/checks.mjs';
 import { PROJECT, stopAll } from '../../../support/launcher.mjs';
-import { countNames, findProblems, grown, readList, readReasons, writeList } from '../../baseline.mjs';
-import { finish, runGroup } from '../../harness.mjs';
+import { countNames, findProblems, grown, readList, readReasons, writeList } from '../../official/baseline.mjs';
+import { finish, runGroup } from '../../../support/harness.mjs';
 import { startWithModules } from '../../modules/real-modules.mjs';
 import { fetchRedisPy } from '../../modules/redis-py-source.mjs';
 
