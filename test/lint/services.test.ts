@@ -12,9 +12,9 @@ import { readDirectory, readSource, type SourceFile } from './source.js';
 const NAMES = /elasticache|serverless|amazon|\baws\b/i;
 const PAGE = fileURLToPath(new URL('../../docs/testing/ELASTICACHE.md', import.meta.url));
 const GROUPS = [
-  ['Each service', undefined],
-  ['`elasticache` also', 'elasticache'],
-  ['Serverless also', 'elasticache-serverless'],
+  ['Both services', undefined],
+  ['Only `elasticache`', 'elasticache'],
+  ['Only Serverless', 'elasticache-serverless'],
 ] as const;
 
 function naming(files: readonly SourceFile[]): string[] {
@@ -35,10 +35,12 @@ function listOf(commands: readonly string[]): string {
   return parts.join('').slice(', '.length).toUpperCase();
 }
 
-function effectOf(rule: Rule, commands = 'cure' in rule ? (rule.commands ?? []) : []): string {
+const commandsOf = (rule: Rule): readonly string[] => ('cure' in rule ? (rule.commands ?? []) : []);
+
+function effectOf(rule: Rule): string {
   const settings = rule.kind === 'settings' ? Object.entries(rule.values).map((pair) => `\`${pair.join(' ')}\``) : [];
   return (
-    rule.summary.replace('%s', listOf(commands)) +
+    rule.summary.replace('%s', listOf(commandsOf(rule))) +
     (rule.since === undefined ? '' : ` from ${rule.since}`) +
     (settings.length > 2 ? ` (${settings.join(', ')})` : '')
   );
@@ -49,21 +51,27 @@ function basisOf(rule: Rule): string {
   return isEnforced(rule) ? source : `**only warns**, ${evidence === 'old' ? `from ${date}` : evidence}: ${source}`;
 }
 
-/** One row for each source, with the refused commands in one list. */
-function rowsOf(rules: readonly Rule[]): string[] {
-  return [...new Set(rules.map(basisOf))].map((basis) => {
-    const own = rules.filter((rule) => basisOf(rule) === basis);
-    const refusals = own.filter(({ kind }) => kind === 'unknown-command');
-    const refused = refusals.flatMap((rule) => ('cure' in rule ? (rule.commands ?? []) : [])).sort();
-    const effects = own.map((rule) => (refusals.includes(rule) ? effectOf(rule, refused) : effectOf(rule)));
-    return `| ${[...new Set(effects)].join('; ')} | ${basis} |`;
+/** The refused commands of each source are a paragraph, and every other rule is a row. */
+function sectionOf(title: string, rules: readonly Rule[]): string {
+  const refusals = rules.filter((rule) => rule.kind === 'unknown-command' && isEnforced(rule));
+  const paragraphs = [...new Set(refusals.map(basisOf))].map((basis) => {
+    const own = refusals.filter((rule) => basisOf(rule) === basis);
+    const refused = own.flatMap(commandsOf).sort();
+    return `Refuses ${listOf(refused)} (source: ${basis}).`.replace(/(.{1,120})(?: |$)/g, '$1\n').trimEnd();
   });
+  const rows = rules
+    .filter((rule) => !refusals.includes(rule))
+    .map((rule) => `| ${effectOf(rule)} | ${basisOf(rule)} |`);
+  return [`### ${title}`, ...paragraphs, ['| rule | source |', '|---|---|', ...new Set(rows)].join('\n')].join('\n\n');
 }
 
 test('the manual lists every rule', async () => {
-  const tables = GROUPS.map(([title, service]) =>
-    [`| ${title} | source |`, '|---|---|', ...rowsOf(allRules().filter(({ only }) => only === service))].join('\n'),
+  const sections = GROUPS.map(([title, service]) =>
+    sectionOf(
+      title,
+      allRules().filter(({ only }) => only === service),
+    ),
   );
   const [before, , after] = readFileSync(PAGE, 'utf8').split(/<!-- \/?rules -->/);
-  await expect(`${before}<!-- rules -->\n${tables.join('\n\n')}\n<!-- /rules -->${after}`).toMatchFileSnapshot(PAGE);
+  await expect(`${before}<!-- rules -->\n${sections.join('\n\n')}\n<!-- /rules -->${after}`).toMatchFileSnapshot(PAGE);
 });
