@@ -122,7 +122,9 @@ function renderMember({ signature, description, defaultValue }) {
 function renderEntry({ name, signature, description, example, members }) {
   const list = members.map(renderMember).join('\n');
   const paragraphs = description.split('\n\n').map((text) => (text.includes('.md') ? wrap(resolveLinks(text)) : text));
-  return [`### \`${name}\``, codeBlock(signature), ...paragraphs, codeBlock(example), list].filter(Boolean);
+  // The guide has a table of the faults, so their comments are only for editors.
+  const code = name === 'Fault' ? signature.replace(/^ *\/\/.*\n/gm, '') : signature;
+  return [`### \`${name}\``, codeBlock(code), ...paragraphs, codeBlock(example), list].filter(Boolean);
 }
 
 /** @returns {string} the contents of docs/reference/API.md */
@@ -135,9 +137,12 @@ export function renderApi() {
     seen.add(name);
     return `[\`${name}\`](#${anchor})`;
   };
-  const rows = modules.map(({ names, entries }) => `| ${titleOf(names)} | ${entries.map(link).join(', ')} |`);
+  const rows = modules.map(({ names, entries }) => {
+    const links = entries.map(link).filter((_, i) => entries[i].isValue); // `link` must see the types' headings too
+    return `| ${titleOf(names)} | ${links.join(', ')} |`;
+  });
   const sections = modules.flatMap(({ names, entries }) => [`## ${titleOf(names)}`, ...entries.flatMap(renderEntry)]);
-  return `${[INTRODUCTION, ['| Module | Exports |', '|---|---|', ...rows].join('\n'), ...sections].join('\n\n')}\n`;
+  return `${[INTRODUCTION, ['| Module | Exports, without types |', '|---|---|', ...rows].join('\n'), ...sections].join('\n\n')}\n`;
 }
 
 if (process.argv[1] === import.meta.filename) writeFileSync(join(ROOT, 'docs/reference/API.md'), renderApi());

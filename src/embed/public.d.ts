@@ -103,7 +103,7 @@ export interface ExploreContext {
   readonly crashed: readonly number[];
 }
 
-/** A fault that `explore` injects at a command. */
+/** A [fault](FINDING-BUGS.md#choose-the-faults) that `explore` injects at a command. */
 export type Fault =
   /** The connection closes before the command runs. */
   | 'lost-request'

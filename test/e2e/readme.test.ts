@@ -29,7 +29,7 @@ onPosix('the README commands (up, cli, status, doctor and down) succeed when run
   const commands = readmeCommands().filter((line) => /^npx sextet (up|cli|status|doctor|down)/.test(line));
   expect(commands).toHaveLength(5);
   for (const command of commands) {
-    const result = spawnSync(command.replace('--dir sextet-data', '--dir "$SEXTET_DIR"'), {
+    const result = spawnSync(command, {
       shell: true,
       cwd: ROOT,
       env,
