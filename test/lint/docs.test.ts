@@ -5,7 +5,7 @@ import { INDEX, listPages, readManual, slugify } from '../../scripts/manual.mjs'
 import { ALL_GROUPS } from '../../src/modules/builtin.js';
 import { DIRECTIVES } from '../../src/node/config/table.js';
 import { TestNode } from '../support/test-node.js';
-import { SERVER_LAYERS } from './config.js';
+import { PRODUCTS, SERVER_LAYERS } from './config.js';
 import { readDirectory } from './source.js';
 
 const ROOT = new URL('../../', import.meta.url);
@@ -16,7 +16,9 @@ const PAGES = ['', 'bench/']
   .filter((path) => path.endsWith('.md'))
   .concat(listPages());
 /** These are beside the code, and are not part of the manual. */
-const INTRODUCTIONS = ['resp', 'slots', 'gossip', 'replication'].map((dir) => `src/${dir}/README.md`);
+const INTRODUCTIONS = ['resp', 'slots', 'gossip', 'replication', ...PRODUCTS.keys()]
+  .map((dir) => `src/${dir}/README.md`)
+  .concat('project/README.md');
 
 const captures = (text: string, pattern: RegExp): string[] => [...text.matchAll(pattern)].map(([, match]) => match!);
 
@@ -92,7 +94,7 @@ test('a link whose text is a file name leads to that file', () => {
 test.each(INTRODUCTIONS)('%s links to each source file that it names', (path) => {
   const text = read(path);
   const linked = captures(text, /\]\(([^)]+\.ts)\)/g).map((link) => `/${link}`);
-  const named = captures(text, /(?<![\w./-])(\w[\w/-]*\.ts)\b/g);
+  const named = captures(text, /(?<![\w./-])(?!test\/)(\w[\w/-]*\.ts)\b/g);
   expect(named.filter((name) => !linked.some((link) => link.endsWith(`/${name}`)))).toEqual([]);
 });
 
@@ -109,6 +111,18 @@ test('the layer table in ARCHITECTURE.md matches the import rules', () => {
     });
   const enforced = [...SERVER_LAYERS].map(([dir, layer]) => [dir, [...layer.mayImport].sort().join(' '), layer.isPure]);
   expect(documented).toEqual(enforced);
+});
+
+test('ARCHITECTURE.md lists the products in the order of their imports', () => {
+  const listed = captures(read('docs/internals/ARCHITECTURE.md'), /^\| \[([\w-]+)\]\(.*\/README\.md\) /gm);
+  expect(listed).toEqual([...PRODUCTS.keys()]);
+});
+
+test.each([...PRODUCTS])('src/%s/README.md names the products that it may import', (dir, { mayImport }) => {
+  const [sentence] = captures(read(`src/${dir}/README.md`), /[Ii]t may import ([^.]*)\./g);
+  const others = [...PRODUCTS.keys()].filter((name) => name !== dir);
+  const named = sentence === 'every other product' ? others : captures(sentence, /`([\w-]+)`/g);
+  expect(named).toEqual(mayImport.filter((name) => PRODUCTS.has(name)));
 });
 
 describe('SERVER-DIFFERENCES.md', () => {

@@ -5,7 +5,7 @@
  * applies all rules to the project.
  */
 import { describe, expect, test } from 'vitest';
-import { EXEMPT, type Exemption } from './config.js';
+import { EXEMPT, type Exemption, LAYERS } from './config.js';
 import * as rules from './rules.js';
 import { readDirectory, readSource, type SourceFile } from './source.js';
 
@@ -22,6 +22,9 @@ describe('the lint rules', () => {
     ['node: in a pure layer',    rules.importsPointDown, 'src/node/a.ts',     "import { open } from 'node:fs';"],
     ['a misplaced package',      rules.importsPointDown, 'src/server/a.ts',   "import { pino } from 'pino';"],
     ['an unknown package',       rules.importsPointDown, 'src/server/a.ts',   "import { x } from 'x';"],
+    ['a product above',          rules.importsPointDown, 'src/deploy/a.ts',   "import { s } from '../admin/s.js';"],
+    ['impure code in pure code', rules.importsPointDown, 'src/learn/lessons/a.ts', "import { w } from '../live/w.js';"],
+    ['a timer in a pure part',   rules.isPure,           'src/copy/core/a.ts', 'setTimeout(() => 1, 1);'],
     ['an unknown directory',     rules.knownLayer,      'src/util/a.ts',     'export const A = 1;'],
     ['Date.now()',               rules.isPure,           'src/node/a.ts',     'export const now = () => Date.now();'],
     ['new Date()',               rules.isPure,           'src/node/a.ts',     'export const now = () => new Date();'],
@@ -66,6 +69,14 @@ describe('the lint rules', () => {
     const good = [readSource('src/node/clock.ts', text)];
     expect(Object.values(rules).flatMap((rule) => rule(good))).toEqual([]);
   });
+});
+
+test('each layer may import only layers above it in the table, so that no cycle is possible', () => {
+  const names = [...LAYERS.keys()];
+  const cycles = [...LAYERS].flatMap(([name, { mayImport }], i) =>
+    mayImport.filter((other) => !names.slice(0, i).includes(other)).map((other) => `${name} imports ${other}`),
+  );
+  expect(cycles).toEqual([]);
 });
 
 const src = readDirectory('src', '.ts', '.tsx');
