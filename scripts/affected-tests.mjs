@@ -11,6 +11,10 @@ import { join, posix } from 'node:path';
 const BUDGET = 24;
 const costOf = (test) => (/^test\/(e2e|sim|learn)\//.test(test) ? 4 : 1);
 
+const MANUAL_TESTS = /^test\/(lint\/(?!style|module-boundary|state-owners).*|e2e\/readme|embed\/docs)\.test\.ts$/;
+/** These check that the files which the manual names exist. */
+const PATH_TESTS = ['test/lint/docs.test.ts', 'test/lint/differences.test.ts'];
+
 /** Dependencies that no import shows: [dependent files, what they run or read]. */
 const HIDDEN_DEPENDENCIES = [
   [
@@ -18,8 +22,9 @@ const HIDDEN_DEPENDENCIES = [
     /^(src\/package\/|src\/cli\/main\.ts|bin\/|src\/embed\/public|scripts\/build|package\.json)/,
   ],
   [/^test\/e2e\/learn\/lab\/.*\.test\.ts$/, /^src\/learn\/lab\//],
-  [/^test\/lint\/.*\.test\.ts$/, /^(src|test|bench|scripts)\//],
-  [/^test\/lint\/.*\.test\.ts$|\/(readme|docs)\.test\.ts$/, /\.md$/],
+  [/^test\/lint\/state-owners\.test\.ts$/, /^src\/gossip\//],
+  [/^test\/lint\/examples\.test\.ts$/, /^examples\//],
+  [/^test\/lint\/(docs|examples|guides|npx|site-links)\.test\.ts$/, /\.md$/],
   [/^test\/embed\/docs\.test\.ts$/, /^src\/embed\/public/],
   [/\.test\.ts$/, /^(vitest\.config\.ts|package-lock\.json|test\/support\/tries\.ts)$/],
 ];
@@ -34,6 +39,7 @@ const isTest = (path) => /^test\/(?!(conformance|integration|release)\/).*\.test
 function dependentsOf(files, changed, read) {
   const dependents = new Map(files.map((file) => [file, []]));
   const testData = changed.filter((file) => file.startsWith('test/') && !SOURCE.test(file) && dependents.has(file));
+  const pages = changed.filter((file) => file.endsWith('.md') && dependents.has(file));
   for (const file of files.filter((path) => SOURCE.test(path))) {
     const text = read(file).replace(TYPE_IMPORT, '');
     for (const [, specifier] of text.matchAll(RELATIVE_IMPORT)) {
@@ -43,6 +49,7 @@ function dependentsOf(files, changed, read) {
     }
     if (!file.startsWith('test/')) continue;
     for (const data of testData) if (mentions(text, data)) dependents.get(data).push(file);
+    for (const page of pages) if (text.includes(`${posix.basename(page)}'`)) dependents.get(page).push(file);
   }
   for (const [dependent, dependency] of HIDDEN_DEPENDENCIES) {
     const users = files.filter((file) => dependent.test(file));
@@ -69,19 +76,22 @@ function distancesFrom(changed, dependents) {
 const wordsOf = (path) => path.replace(/^\w+\/|\..*$/g, '').split(/[/-]/);
 
 /**
- * @param {string[]} changed paths relative to the root, with forward slashes
- * @param {string[]} files all files of the repository
+ * @param {{ files: string[], changed: string[], deleted: string[] }} change all files of the repository, and those
+ *   that differ, as paths from the root with forward slashes
  * @param {string} root
  * @returns {{ selected: string[], deferred: string[] }} the affected tests within the budget, and the others
  */
-export function affectedTests(changed, files, root) {
+export function affectedTests({ files, changed, deleted }, root) {
   const read = (file) => readFileSync(join(root, file), 'utf8');
   const distances = distancesFrom(changed, dependentsOf(files, changed, read));
+  if (deleted.length > 0) for (const test of PATH_TESTS) if (files.includes(test)) distances.set(test, 0);
   // Most tests reach a command through the whole node, at equal distances. A shared word in the path is a better hint.
   const changedWords = new Set(changed.flatMap(wordsOf));
   const sharedWords = (test) => wordsOf(test).filter((word) => changedWords.has(word)).length;
   const rank = (test) => distances.get(test) - 3 * sharedWords(test);
-  const affected = [...distances.keys()].filter(isTest).sort((a, b) => rank(a) - rank(b) || a.localeCompare(b));
+  // A test of the manual starts a node to try an example, but only the tables that it imports itself are its inputs.
+  const isAffected = (path) => isTest(path) && (!MANUAL_TESTS.test(path) || distances.get(path) <= 1);
+  const affected = [...distances.keys()].filter(isAffected).sort((a, b) => rank(a) - rank(b) || a.localeCompare(b));
 
   const selected = affected.filter((test) => distances.get(test) === 0);
   const deferred = [];

@@ -1,5 +1,6 @@
 /**
  * `npm run check`: types, lint and the tests affected by the change, in parallel. Exits with 1 if any of them fails.
+ * It ends with the command for the slower checks of the areas that the change touches.
  *
  *   npm run check              checks what differs from the upstream branch (or from `main`), committed or not
  *   npm run check -- vote      runs the tests whose path contains "vote" instead of the affected ones
@@ -10,6 +11,7 @@ import { spawn, spawnSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { howToBuild, mayWrite } from '../bin/run-bundle.js';
+import { AREAS, areasOf } from '../test/areas.mjs';
 import { affectedTests } from './affected-tests.mjs';
 import { parseCommandLine } from './command-line.mjs';
 
@@ -17,6 +19,9 @@ const ROOT = join(import.meta.dirname, '..');
 const TOOLS = { tsc: 'typescript/bin/tsc', biome: '@biomejs/biome/bin/biome', vitest: 'vitest/vitest.mjs' };
 /** Beyond this many changed files biome checks everything, which keeps its command line short enough for Windows. */
 const MAX_LINT_PATHS = 200;
+
+/** These check the layers, and the other rules of `test/lint/config.ts`. */
+const LAYER_TESTS = ['test/lint/style.test.ts', 'test/lint/module-boundary.test.ts'];
 
 const toolPath = (tool) => join(ROOT, 'node_modules', TOOLS[tool]);
 
@@ -46,14 +51,15 @@ function git(...args) {
   return status === 0 ? stdout.split('\n').filter(Boolean) : undefined;
 }
 
-/** Returns all files and the changed ones, or undefined outside a git checkout. */
+/** Returns all files, the changed ones and the deleted ones, or undefined outside a git checkout. */
 function findChange() {
   const [base] = git('merge-base', 'HEAD', '@{upstream}') ?? git('merge-base', 'HEAD', 'main') ?? ['HEAD'];
-  const modified = git('diff', '--name-only', '--relative', base);
+  const modified = git('diff', '--name-only', '--no-renames', '--relative', base);
   if (modified === undefined) return undefined;
   const untracked = git('ls-files', '--others', '--exclude-standard');
   const existing = (paths) => [...new Set([...paths, ...untracked])].filter((path) => existsSync(join(ROOT, path)));
-  return { files: existing(git('ls-files')), changed: existing(modified) };
+  const changed = existing(modified);
+  return { files: existing(git('ls-files')), changed, deleted: modified.filter((path) => !changed.includes(path)) };
 }
 
 function lintPaths(change) {
@@ -66,16 +72,31 @@ async function lint(paths, ...flags) {
   return run('biome', 'check', '--error-on-warnings', '--no-errors-on-unmatched', ...flags, ...paths);
 }
 
+/** The user's patterns run by themselves: `-t` would filter the layer tests, and a typo must not pass unnoticed. */
+async function runTests(filters, arePatterns) {
+  if (!arePatterns) return run('vitest', 'run', ...LAYER_TESTS, ...filters);
+  const [layers, others] = await Promise.all([run('vitest', 'run', ...LAYER_TESTS), run('vitest', 'run', ...filters)]);
+  return { ...others, ok: layers.ok && others.ok };
+}
+
 /** Returns the path filters for vitest, and a sentence about the tests that they leave out. */
 function selectTests(patterns, change, isAll) {
   if (patterns.length > 0) return { filters: patterns, note: '`npx vitest run` runs every Vitest file.' };
   if (!change) return { filters: [], note: 'Cannot find the change without a git checkout. Run `npx vitest run`.' };
-  const { selected, deferred } = affectedTests(change.changed, change.files, ROOT);
+  const { selected, deferred } = affectedTests(change, ROOT);
   if (isAll || deferred.length === 0)
     return { filters: [...selected, ...deferred], note: 'The change affects no other Vitest file.' };
   const areas = [...new Set(deferred.map((test) => test.split('/')[1]))].sort().join(', ');
   const note = `Left to \`npm run check -- --all\`: ${deferred.length} more affected files (${areas}).`;
   return { filters: selected, note };
+}
+
+function describeAreas(change) {
+  if (!change) return '`npm run test:area` lists the areas, whose checks use real processes and real servers.';
+  const names = areasOf([...change.changed, ...change.deleted]);
+  if (names.length === 0) return 'The change touches no area of `npm run test:area`.';
+  const durations = names.map((name) => `${name}: ${AREAS[name].minutes} minutes`).join(', ');
+  return `Before you submit, run the checks with real processes (${durations}):\n  npm run test:area ${names.join(' ')}`;
 }
 
 const flag = { type: 'boolean' };
@@ -89,17 +110,20 @@ if (!mayWrite(ROOT)) exitWith(`cannot write to ${ROOT}, where the tools keep the
 const change = findChange();
 if (values.fix) await lint(lintPaths(change), '--write');
 const { filters, note } = selectTests(patterns, change, values.all);
-console.log(`check: running types, lint and ${patterns.length > 0 ? 'the matching' : filters.length} test files`);
+const others = filters.filter((filter) => !LAYER_TESTS.includes(filter));
+const count = patterns.length > 0 ? 'the matching' : `${others.length} more`;
+console.log(`check: running types, lint, the layer tests and ${count} test files`);
+if (patterns.length === 0) for (const file of others) console.log(`  ${file}`);
 
 const [types, style, tests] = await Promise.all([
   run('tsc', '-b'),
   lint(lintPaths(change)),
-  filters.length > 0 ? run('vitest', 'run', ...filters) : { ok: true, output: '' },
+  runTests(patterns.length > 0 ? patterns : others, patterns.length > 0),
 ]);
 
 for (const { ok, output } of [types, style]) if (!ok) console.log(output.trimEnd());
 const verdict = ({ ok }) => (ok ? 'ok' : 'FAILED');
 const testCount = /^ +Tests +(.*?)(?: \(\d+\))?$/m.exec(tests.output)?.[1] ?? 'none run';
 console.log(`check: types ${verdict(types)}, lint ${verdict(style)}, tests ${verdict(tests)} (${testCount}). ${note}`);
-console.log('Left to `npm run test:area`: Python, the browser, and the comparisons with real servers.');
+console.log(describeAreas(change));
 process.exitCode = types.ok && style.ok && tests.ok ? 0 : 1;

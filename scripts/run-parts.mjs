@@ -31,7 +31,9 @@ const TIERS = {
 };
 
 function exitWithAreas(problem) {
-  const lines = Object.entries(AREAS).map(([name, { about }]) => `  ${name.padEnd(12)} ${about}`);
+  const lines = Object.entries(AREAS).map(
+    ([name, { about, minutes }]) => `  ${name.padEnd(12)} ${String(minutes).padStart(3)} min  ${about}`,
+  );
   console.error(`${problem} Use \`npm run test:area NAME\` with one or more of:\n${lines.join('\n')}`);
   process.exit(2);
 }

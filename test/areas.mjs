@@ -1,67 +1,147 @@
 /**
  * The areas of `npm run test:area`, which runs what the gate and a release check of one area.
  *
- * `parts` selects rows of `parts.mjs` by name or prefix. `e2e` selects the files of `vitest-rest-e2e` by the start of
- * their path below `test/e2e/`. The other Vitest files are left to `npm run check`. `units` are those of
- * `official-spawned`, for an area that does not need all of it.
+ * `sources` are the starts of the paths that an area covers; `npm run check` names the areas of a change by them.
+ * `parts` selects rows of `parts.mjs` by name or prefix, and a runner's directory counts among the sources. `e2e`
+ * selects the files of `vitest-rest-e2e` by the start of their path below `test/e2e/`. The other Vitest files are left
+ * to `npm run check`. `units` are those of `official-spawned`, for an area that does not need all of it. `minutes` is
+ * the duration on two idle cores.
  */
 import { selectParts } from '../scripts/part-runner.mjs';
 import { PARTS } from './parts.mjs';
 
 const words = (text = '') => text.match(/\S+/g) ?? [];
-const area = (about, parts, e2e, units) => ({ about, parts: words(parts), e2e: words(e2e), units: words(units) });
+const area = ({ about, minutes, ...lists }) => ({
+  about,
+  minutes,
+  ...Object.fromEntries(['sources', 'parts', 'e2e', 'units'].map((name) => [name, words(lists[name])])),
+});
 
 export const AREAS = {
-  commands: area(
-    'commands, scripts and the keyspace, under Redis 7.0',
-    'official-external diff compaction limits allocations',
-    'caching/ clients/ streams/ encoding process/long-values',
-  ),
-  profiles: area('the profiles of Valkey 9 and Redis 8, and ElastiCache', 'profile formats cluster-modern managed'),
-  server: area(
-    'the process, connections, configuration and TLS',
-    'official-spawned matched-lines containers',
-    'certificates connections file-modes log permissions process/ runtime-features',
-  ),
-  persistence: area(
-    'RDB and AOF files',
-    'rdb aof formats',
-    'compression restart saving',
-    'unit/dump unit/aofrw integration/rdb integration/aof integration/aof-multi-part',
-  ),
-  replication: area(
-    'primaries and replicas',
-    'replication formats',
-    'backlog-lesson',
-    `unit/wait integration/failover integration/psync2 ${['', '-2', '-3', '-4', '-buffer', '-psync'].map((suffix) => `integration/replication${suffix}`).join(' ')}`,
-  ),
-  cluster: area(
-    'the cluster protocol and `durability quorum`',
-    'cluster official-runtest-cluster linearizability found-seeds hunt',
-    'deploy/durability',
-  ),
-  sentinel: area('Sentinel', 'sentinel official-sentinel', 'deploy/sentinel'),
-  modules: area('the modules and Search', 'modules search'),
-  proxy: area('the proxy and the REST endpoint', 'proxy upstash', 'proxy deploy/rest'),
-  up: area('`sextet up` and the other commands of `sextet`', 'up', 'cli/ deploy/ admin/'),
-  copy: area('`sextet copy`, `backup` and `restore`', 'copy', 'copy/'),
-  client: area("redis-cli, and sextet's own client and shims", 'cli cluster-cli drop-in', 'redis-cli/'),
-  api: area(
-    'the API for tests and the pytest plugin',
-    'api-calls pytest-plugin python-lint runners patched examples',
-    'embed/ cli/exec',
-  ),
-  races: area('`explore()` and `sextet race`', 'explore relay verdicts', 'explore/'),
-  teaching: area(
-    'the lab, the exercises and the course project',
-    'browser project python-lint vitest-rest-slow',
-    'learn/',
-  ),
-  package: area(
-    'the build, the manual and the release',
-    'guides platform release site words vitest-rest-slow',
-    'package/ readme',
-  ),
+  commands: area({
+    about: 'commands, scripts and the keyspace, under Redis 7.0',
+    minutes: 0,
+    sources: `src/base/ src/resp/ src/keyspace/ src/commands/ src/scripting/ src/node/scripting/
+      src/node/blocking/ src/node/pubsub/ src/node/memory`,
+    parts: 'official-external diff compaction limits allocations',
+    e2e: 'caching/ clients/ streams/ encoding process/long-values',
+  }),
+  profiles: area({
+    about: 'the profiles of Valkey 9 and Redis 8, and ElastiCache',
+    minutes: 0,
+    sources: 'src/base/profile src/base/services/ src/commands/profile src/node/service/ src/node/config/profile',
+    parts: 'profile formats cluster-modern managed',
+  }),
+  server: area({
+    about: 'the process, connections, configuration and TLS',
+    minutes: 0,
+    sources: 'src/server/ src/node/ src/acl/ bin/sextet-server',
+    parts: 'official-spawned matched-lines containers',
+    e2e: 'certificates connections file-modes log permissions process/ runtime-features',
+  }),
+  persistence: area({
+    about: 'RDB and AOF files',
+    minutes: 0,
+    sources: 'src/persistence/ src/node/persistence/ src/datafiles/ src/cli/datafiles/',
+    parts: 'rdb aof formats',
+    e2e: 'compression restart saving',
+    units: 'unit/dump unit/aofrw integration/rdb integration/aof integration/aof-multi-part',
+  }),
+  replication: area({
+    about: 'primaries and replicas',
+    minutes: 0,
+    sources: 'src/replication/ src/node/replication/',
+    parts: 'replication formats',
+    e2e: 'backlog-lesson',
+    units: `unit/wait integration/failover integration/psync2 integration/replication
+      integration/replication-2 integration/replication-3 integration/replication-4
+      integration/replication-buffer integration/replication-psync`,
+  }),
+  cluster: area({
+    about: 'the cluster protocol and `durability quorum`',
+    minutes: 0,
+    sources: `src/gossip/ src/slots/ src/node/cluster/ src/node/durable/ src/node/migration/
+      src/commands/cluster/ src/sim/ src/cli/sim/`,
+    parts: 'cluster official-runtest-cluster linearizability found-seeds hunt',
+    e2e: 'deploy/durability',
+  }),
+  sentinel: area({
+    about: 'Sentinel',
+    minutes: 0,
+    sources: `src/sentinel/ src/node/sentinel/ src/server/sentinel/ src/embed/sentinel/ src/cli/sentinel/
+      src/sim/sentinel/`,
+    parts: 'sentinel official-sentinel',
+    e2e: 'deploy/sentinel',
+  }),
+  modules: area({
+    about: 'the modules and Search',
+    minutes: 0,
+    sources: 'src/modules/',
+    parts: 'modules search',
+  }),
+  proxy: area({
+    about: 'the proxy and the REST endpoint',
+    minutes: 0,
+    sources: 'src/proxy/ src/rest/ src/server/proxy/ src/server/rest/ src/cli/proxy/',
+    parts: 'proxy upstash',
+    e2e: 'proxy deploy/rest',
+  }),
+  admin: area({
+    about: 'the commands that change or diagnose a cluster',
+    minutes: 0,
+    sources: 'src/admin/ src/cli/admin/',
+    parts: 'cluster-mistakes cluster-changes cluster-cli',
+    e2e: 'admin/',
+  }),
+  deploy: area({
+    about: '`sextet up` and the other commands of `sextet`',
+    minutes: 0,
+    sources: 'src/deploy/ src/system/ src/terminal/ src/faults/ src/server/faults/ src/cli/',
+    parts: 'up',
+    e2e: 'cli/ deploy/',
+  }),
+  copy: area({
+    about: '`sextet copy`, `backup` and `restore`',
+    minutes: 0,
+    sources: 'src/copy/ src/cli/copy/ src/client/',
+    parts: 'copy',
+    e2e: 'copy/',
+  }),
+  'redis-cli': area({
+    about: "redis-cli, and sextet's own client and shims",
+    minutes: 0,
+    sources: 'src/redis-cli/ src/client/ src/parsers/ src/cli/client.ts src/cli/shims.ts src/deploy/shims.ts',
+    parts: 'cli cluster-cli drop-in',
+    e2e: 'redis-cli/',
+  }),
+  embed: area({
+    about: 'the API for tests and the pytest plugin',
+    minutes: 0,
+    sources: 'src/embed/ src/package/ src/cli/exec/ python/ examples/',
+    parts: 'api-calls pytest-plugin python-lint runners patched examples',
+    e2e: 'embed/ cli/exec',
+  }),
+  explore: area({
+    about: '`explore()` and `sextet race`',
+    minutes: 0,
+    sources: 'src/explore/ src/embed/relay/ src/embed/check/ src/cli/race/',
+    parts: 'explore relay verdicts',
+    e2e: 'explore/',
+  }),
+  learn: area({
+    about: 'the lab, the exercises and the course project',
+    minutes: 0,
+    sources: 'src/learn/ src/cli/learn/ project/',
+    parts: 'browser project python-lint vitest-rest-slow',
+    e2e: 'learn/',
+  }),
+  package: area({
+    about: 'the build, the manual and the release',
+    minutes: 0,
+    sources: 'scripts/build scripts/release/ bin/ site/ docs/ README.md package.json',
+    parts: 'guides platform release site words vitest-rest-slow',
+    e2e: 'package/ readme',
+  }),
 };
 
 /** The row of `PARTS` with this name, whose commands get more arguments. */
@@ -79,4 +159,23 @@ export function partsOfAreas(names) {
   if (all('units').length > 0 && !all('parts').includes('official-spawned'))
     parts.push(narrowed('official-spawned', `--unit ${all('units').join(',')}`));
   return parts;
+}
+
+/** The directories of an area's runners, such as `test/conformance/rdb/`. */
+function runnerDirectoriesOf(name) {
+  const commands = partsOfAreas([name]).flatMap(({ ci, release }) => [...ci, ...release]);
+  return commands.join(' ').match(/test\/(conformance|integration|release)\/[\w-]+\//g) ?? [];
+}
+
+/** Returns the names of the areas that cover these paths. Of the sources that match a path, the longest decides. */
+export function areasOf(paths) {
+  const rows = Object.entries(AREAS).flatMap(([name, { sources }]) =>
+    [...sources, ...runnerDirectoriesOf(name)].map((start) => ({ name, start })),
+  );
+  const touched = paths.flatMap((path) => {
+    const matches = rows.filter(({ start }) => path.startsWith(start));
+    const longest = Math.max(...matches.map(({ start }) => start.length));
+    return matches.filter(({ start }) => start.length === longest).map(({ name }) => name);
+  });
+  return Object.keys(AREAS).filter((name) => touched.includes(name));
 }

@@ -6,7 +6,7 @@ import { dirname, join } from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { affectedTests } from '../../scripts/affected-tests.mjs';
 import { runParts, selectParts } from '../../scripts/part-runner.mjs';
-import { AREAS, partsOfAreas } from '../areas.mjs';
+import { AREAS, areasOf, partsOfAreas } from '../areas.mjs';
 import { shardOf } from '../conformance/official/unit-queue.mjs';
 import { PARTS } from '../parts.mjs';
 
@@ -152,6 +152,31 @@ describe('the PARTS table of test suites', () => {
   });
 });
 
+describe('the areas', () => {
+  const tracked = ['src', 'python', 'project', 'examples', 'scripts', 'bin', 'site', 'docs']
+    .flatMap((dir) => readdirSync(join(ROOT, dir), { recursive: true }).map((path) => `${dir}/${path}`))
+    .map((path) => path.replaceAll('\\', '/'))
+    .concat(readdirSync(ROOT));
+
+  test('cover every source file, and name no source that does not exist', () => {
+    const sources = Object.values(AREAS).flatMap((area) => area.sources);
+    const code = tracked.filter((path) => /^src\/.*\.tsx?$/.test(path));
+    expect(code.filter((path) => !sources.some((start) => path.startsWith(start)))).toEqual([]);
+    expect(sources.filter((start) => !tracked.some((path) => path.startsWith(start)))).toEqual([]);
+  });
+
+  test.each([
+    [['src/replication/psync.ts'], ['replication']],
+    [
+      ['src/node/replication/sync-loader.ts', 'src/node/node.ts'],
+      ['server', 'replication'],
+    ],
+    [['src/client/connection.ts'], ['copy', 'redis-cli']],
+    [['test/conformance/aof/kills.mjs'], ['persistence']],
+    [['test/base/glob.test.ts'], []],
+  ])('of %s are %s', (paths, names) => expect(areasOf(paths)).toEqual(names));
+});
+
 test('test/exhaustive.txt names existing files', () => {
   const listed = readFileSync(join(ROOT, 'test/exhaustive.txt'), 'utf8').match(/^test\S+/gm);
   expect(listed.filter((path) => !existsSync(join(ROOT, path)))).toEqual([]);
@@ -191,7 +216,7 @@ describe('affectedTests()', () => {
     'test/e2e/spawns.test.ts': '',
   };
   const affectedBy = (path: string, files: Record<string, string> = PROJECT) =>
-    affectedTests([path], Object.keys(files), directoryWith(files));
+    affectedTests({ files: Object.keys(files), changed: [path], deleted: [] }, directoryWith(files));
 
   test('selects tests that import the changed file and tests that run the built server', () => {
     const selected = ['test/direct.test.ts', 'test/e2e/spawns.test.ts'];
@@ -200,6 +225,16 @@ describe('affectedTests()', () => {
 
   test('selects tests that read a changed data file', () => {
     expect(affectedBy('test/golden/reply.txt').selected).toEqual(['test/reader.test.ts']);
+  });
+
+  test("selects the manual's tests for a page, a table that they import and a deleted file, but not for other code", () => {
+    const docs = 'test/lint/docs.test.ts';
+    const files = { ...PROJECT, 'README.md': '', [docs]: "import { b } from '../../src/package/start.js';" };
+    expect(affectedBy('README.md', files).selected).toEqual([docs]);
+    expect(affectedBy('src/package/start.ts', files).selected).toContain(docs);
+    expect(Object.values(affectedBy('src/a.ts', files)).flat()).not.toContain(docs);
+    const change = { files: Object.keys(files), changed: [], deleted: ['src/old.ts'] };
+    expect(affectedTests(change, directoryWith(files)).selected).toEqual([docs]);
   });
 
   test('defers the least directly affected tests when the selection exceeds the budget', () => {
