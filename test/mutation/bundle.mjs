@@ -1,18 +1,14 @@
 /** Bundles source files with one mutation, for the runners that must run many seeds on it. */
 import { pathToFileURL } from 'node:url';
 import { build } from 'esbuild';
-import { exchanged, ROOT } from './exchange.mjs';
+import { mutatedFiles, ROOT } from './exchange.mjs';
 
 /**
- * `entry` is the text of the entry module. With a null `row`, nothing is mutated. `further` has more edits of the form
- * `[file, original, replacement]`. Only the bundle is written.
+ * `entry` is the text of the entry module. With a null `row`, nothing is mutated. `further` has more edits, as for
+ * `mutatedFiles`. Only the bundle is written.
  */
 export async function bundleWith(row, entry, outfile, further = []) {
-  const mutated = new Map();
-  for (const edit of row === null ? [] : [row, ...further.map((each) => [row[0], ...each])]) {
-    const { path } = exchanged(edit);
-    mutated.set(path, exchanged(edit, mutated.get(path)).contents);
-  }
+  const mutated = row === null ? new Map() : mutatedFiles(row, further);
   const take = ({ path }) => (mutated.has(path) ? { contents: mutated.get(path), loader: 'ts' } : null);
   await build({
     stdin: { contents: entry, resolveDir: ROOT, loader: 'ts' },

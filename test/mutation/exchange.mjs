@@ -19,6 +19,16 @@ export function exchanged([name, file, text, other], source) {
   return { path, contents: parts.join(other) };
 }
 
+/** Returns the contents of each mutated path. `further` has more edits of the form `[file, original, replacement]`. */
+export function mutatedFiles(row, further = []) {
+  const mutated = new Map();
+  for (const edit of [row, ...further.map((each) => [row[0], ...each])]) {
+    const { path } = exchanged(edit);
+    mutated.set(path, exchanged(edit, mutated.get(path)).contents);
+  }
+  return mutated;
+}
+
 /** Returns true for an error that shows a malformed mutation or an overloaded machine instead of a wrong result. */
 export function isInconclusive({ name, message }) {
   return name === 'ReferenceError' || /^(Test|Hook) timed out/.test(message);

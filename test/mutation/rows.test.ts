@@ -1,15 +1,23 @@
 /** The mutation runners are slow, so these tests notice early when a change to the source outdates a row. */
 import { readdirSync } from 'node:fs';
 import { expect, test } from 'vitest';
+import { ADMIN_MUTATIONS } from './admin-rows.mjs';
+import { CLUSTER_MUTATIONS } from './cluster-rows.mjs';
+import { COPY_MUTATIONS } from './copy-rows.mjs';
 import { DURABLE_MUTATIONS } from './durable-rows.mjs';
-import { chosenRows, exchanged } from './exchange.mjs';
+import { chosenRows, mutatedFiles } from './exchange.mjs';
 import { FEATURE_MUTATIONS } from './feature-rows.mjs';
 import { INSTRUMENTATION, TESTS } from './profile-rows.mjs';
+import { PROXY_MUTATIONS } from './proxy-rows.mjs';
+import { SEARCH_MUTATIONS } from './search-rows.mjs';
 
-const ROWS = [...INSTRUMENTATION, ...DURABLE_MUTATIONS, ...FEATURE_MUTATIONS];
+/** The rows of `proveBySeeds`, which may have further edits after their seed. */
+const SEEDED_ROWS = [...DURABLE_MUTATIONS, ...FEATURE_MUTATIONS, ...PROXY_MUTATIONS, ...SEARCH_MUTATIONS];
+const ROWS = [...INSTRUMENTATION, ...CLUSTER_MUTATIONS, ...COPY_MUTATIONS, ...ADMIN_MUTATIONS, ...SEEDED_ROWS];
 
 test('the pattern of every mutation occurs exactly once in its source file', () => {
-  for (const row of ROWS) expect.soft(() => exchanged(row)).not.toThrow();
+  for (const row of ROWS)
+    expect.soft(() => mutatedFiles(row, SEEDED_ROWS.includes(row) ? row.slice(5) : [])).not.toThrow();
 });
 
 test('every test file that a mutation names exists', () => {
