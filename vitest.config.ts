@@ -1,17 +1,16 @@
-import { readFileSync } from 'node:fs';
 import { defineConfig } from 'vitest/config';
 import { fastExports } from './test/support/fast-exports.ts';
+import { EXHAUSTIVE, RELEASE_ONLY, SAMPLES } from './test/support/file-lists.mjs';
+import { sampleReporter } from './test/support/sample-reporter.ts';
 
 /**
  * `unit` runs in this process, mostly on virtual time; `e2e` builds `dist/` and starts real processes. `npm test` runs
- * these two, and `npm run test:rest` their exhaustive files, `rest-unit`, `rest-slow` and `rest-e2e`. Every test file
- * is in exactly one of the five. The gate runs the first three, and a release all.
+ * these two. `npm run test:rest` runs `rest-unit` (test/exhaustive.txt), and `rest-slow` and `rest-e2e`
+ * (test/release-only.txt). Every test file is in exactly one of the five. The gate runs the first three, and with
+ * `--mode samples` a few tests of the last two. A release runs all.
  * `test/support/tries.ts` sets the sizes of randomized tests.
  */
 
-const EXHAUSTIVE = readFileSync(new URL('test/exhaustive.txt', import.meta.url), 'utf8').match(/^test\S+/gm) ?? [];
-/** These would add a seventh to `rest-unit`. Other files check the exercises and the lab in the gate. */
-const SLOWEST = ['test/learn/exercises/answers.test.ts', 'test/lint/release.test.ts', 'test/learn/lab/scenes.test.ts'];
 const isEndToEnd = (path: string) => path.startsWith('test/e2e/');
 
 /** The limit only ends a test that hangs. It says nothing about speed, because machines differ and may be busy. */
@@ -41,16 +40,32 @@ const project = (name: string, options: object, include: string[], exclude: stri
   test: { ...options, name, include, exclude },
 });
 
-export default defineConfig({
+const slowProjects = (files: string[]) => [
+  project('rest-slow', unit, files, ['test/e2e/**']),
+  project('rest-e2e', e2e, files.filter(isEndToEnd)),
+];
+
+const ELSEWHERE = ['test/{conformance,integration,release}/**', ...EXHAUSTIVE, ...RELEASE_ONLY];
+
+const ALL_TESTS = {
+  reporters: ['dot'],
+  projects: [
+    project('unit', unit, ['test/**/*.test.ts'], ['test/e2e/**', ...ELSEWHERE]),
+    project('e2e', e2e, ['test/e2e/**/*.test.ts'], ELSEWHERE),
+    project('rest-unit', unit, EXHAUSTIVE),
+    ...slowProjects(RELEASE_ONLY),
+  ],
+};
+
+const ONLY_SAMPLES = {
+  reporters: ['dot', sampleReporter],
+  testNamePattern: SAMPLES.map(({ text }) => text.replace(/[^\w ]/g, '\\$&')).join('|'),
+  projects: slowProjects(SAMPLES.map(({ path }) => path)),
+};
+
+export default defineConfig(({ mode }) => ({
   test: {
     maxWorkers: '100%', // the default leaves one core idle, which is half of a small machine
-    reporters: ['dot'],
-    projects: [
-      project('unit', unit, ['test/**/*.test.ts'], ['test/e2e/**', 'test/{conformance,integration,release}/**', ...EXHAUSTIVE]),
-      project('e2e', e2e, ['test/e2e/**/*.test.ts'], EXHAUSTIVE),
-      project('rest-unit', unit, EXHAUSTIVE, ['test/e2e/**', ...SLOWEST]),
-      project('rest-slow', unit, SLOWEST),
-      project('rest-e2e', e2e, EXHAUSTIVE.filter(isEndToEnd)),
-    ],
+    ...(mode === 'samples' ? ONLY_SAMPLES : ALL_TESTS),
   },
-});
+}));

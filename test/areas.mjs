@@ -98,7 +98,7 @@ export const AREAS = {
     minutes: 0,
     sources: 'src/deploy/ src/system/ src/terminal/ src/faults/ src/server/faults/ src/cli/',
     parts: 'up',
-    e2e: 'cli/ deploy/',
+    e2e: 'cli/ deploy/ faults/',
   }),
   copy: area({
     about: '`sextet copy`, `backup` and `restore`',

@@ -11,7 +11,7 @@
  * Parts run side by side, so they must not use fixed ports. They start in the order of the table, so a long part near
  * its end would leave a core idle. A part does one thing at a time, unless it is declared `withWorkers`.
  *
- * The aim for the gate is 15 minutes on two cores. A new check goes into `release`, unless it is the only check of
+ * The gate must stay below 20 minutes on two cores. A new check goes into `release`, unless it is the only check of
  * its feature. Each part with `ci` or `release` commands belongs to an area of `areas.mjs`.
  *
  * @typedef {object} Part
@@ -68,6 +68,7 @@ export const PARTS = [
     long: [],
   }),
   vitest('vitest-rest-unit', 'the slower unit tests', `${VITEST} --project rest-unit`, { ci: [''] }),
+  vitest('vitest-samples', 'a few tests of the next two parts', `${VITEST} --mode samples`, { ci: [''], long: [] }),
   vitest('vitest-rest-slow', 'the slowest unit tests', `${VITEST} --project rest-slow`, { release: [''] }),
   vitest('vitest-rest-e2e', 'the slower tests with real processes', `${VITEST} --project rest-e2e`, { release: [''] }),
   vitest('vitest-long', 'all Vitest files with all seeds and sizes', `SEXTET_LONG=1 SEXTET_BROWSER=1 ${VITEST}`),
@@ -91,7 +92,8 @@ export const PARTS = [
 
   part('project-reference', 'the reference solution passes the course project, and the starters fail',
     'test/integration/project/run.mjs', {
-    ci: ['--only reference,starters,rules,partition'],
+    ci: ['--only reference,starters,rules'],
+    release: ['--only partition'],
     long: [],
   }),
   withWorkers('project-grader', "the course project's grader, on real servers and on mistakes",
@@ -322,12 +324,8 @@ export const PARTS = [
   }),
   part('cluster-mistakes', "changes of a cluster beside an operator's mistakes",
     'test/conformance/cluster/mistakes.mjs', {
-    ci: [
-      '--servers real --cases once,forced,another,memory,ACL,idle,copies',
-      '--servers redis8 --cases min-replicas',
-      '--servers ours --cases atomically',
-    ],
-    release: ['--servers ours,real'],
+    ci: ['--servers real --cases forced,little,copies'],
+    release: ['--servers ours,real', '--servers redis8 --cases min-replicas'],
     long: ['--servers ours,real,valkey,redis8'],
   }),
   part('cluster-changes', 'rebalance and remove-node after kills, crashes and failovers',
@@ -439,7 +437,8 @@ export const PARTS = [
     'test/integration/races/run.mjs'),
   part('verdicts', 'the verdicts of explore() and race on broken and fixed programs',
     'test/integration/verdicts/run.mjs', {
-    ci: ['--only http --cases 1 --seed 2'],
+    ci: ['--only http --cases 1 --seed 10'],
+    release: ['--only http --cases 1 --seed 2'],
   }),
   part('explore-processes', 'exec --explore, and searches that a runner ends',
     'test/integration/explore/processes/run.mjs', {

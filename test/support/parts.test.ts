@@ -7,6 +7,7 @@ import { describe, expect, onTestFinished, test } from 'vitest';
 import { affectedTests } from '../../scripts/affected-tests.mjs';
 import { runParts, selectParts } from '../../scripts/part-runner.mjs';
 import { AREAS, areasOf, partsOfAreas } from '../areas.mjs';
+import { EXHAUSTIVE, RELEASE_ONLY } from './file-lists.mjs';
 import { shardOf } from '../conformance/official/unit-queue.mjs';
 import { PARTS } from '../parts.mjs';
 
@@ -130,9 +131,15 @@ describe('the PARTS table of test suites', () => {
   test('has each part of the gate and of a release in an area, and each slow end-to-end file', () => {
     const inAreas = partsOfAreas(Object.keys(AREAS)).map(({ name }) => name);
     const others = PARTS.filter(({ name, ci, release }) => ci.length + release.length > 0 && !inAreas.includes(name));
-    expect(others.map(({ name }) => name)).toEqual(['types', 'lint', 'vitest-quick', 'vitest-rest-unit']);
+    expect(others.map(({ name }) => name)).toEqual([
+      'types',
+      'lint',
+      'vitest-quick',
+      'vitest-rest-unit',
+      'vitest-samples',
+    ]);
 
-    const files = readFileSync(join(ROOT, 'test/exhaustive.txt'), 'utf8').match(/(?<=^test\/e2e\/)\S+/gm);
+    const files = RELEASE_ONLY.flatMap((path) => path.match(/(?<=^test\/e2e\/)\S+/) ?? []);
     const starts = Object.values(AREAS).flatMap(({ e2e }) => e2e);
     expect(files.filter((file) => !starts.some((start) => file.startsWith(start)))).toEqual([]);
     expect(starts.filter((start) => !files.some((file) => file.startsWith(start)))).toEqual([]);
@@ -177,9 +184,8 @@ describe('the areas', () => {
   ])('of %s are %s', (paths, names) => expect(areasOf(paths)).toEqual(names));
 });
 
-test('test/exhaustive.txt names existing files', () => {
-  const listed = readFileSync(join(ROOT, 'test/exhaustive.txt'), 'utf8').match(/^test\S+/gm);
-  expect(listed.filter((path) => !existsSync(join(ROOT, path)))).toEqual([]);
+test('the lists of slow files name existing files', () => {
+  expect([...EXHAUSTIVE, ...RELEASE_ONLY].filter((path) => !existsSync(join(ROOT, path)))).toEqual([]);
 });
 
 test('each Vitest file runs in exactly one part, and each one that needs a browser gets it in a release', () => {
