@@ -41,6 +41,8 @@ export const PUBLISHED = {
   rebalance: '--rounds 3',
   restart: '--rounds 5',
   'reshard-clients': '',
+  'client-jobs': '',
+  lua: '',
 };
 
 /** The tables that can be measured alone, and their parts. `applications` includes `applications/cpu` and its like. */
@@ -60,6 +62,7 @@ export const SEPARATE_TABLES = {
   resharding: ['resharding'],
   changes: ['rebalance', 'restart'],
   'reshard-clients': ['reshard-clients'],
+  jobs: ['client-jobs', 'lua'],
 };
 
 const ms = (value) => (value < 10 ? fixed(value, 1) : thousands(value));
@@ -412,6 +415,30 @@ function explore({ explore: { figures } }) {
   );
 }
 
+function jobs({ 'client-jobs': { figures }, lua: { figures: calls } }) {
+  const job = (title, unit, ...names) => {
+    // Each job has a small input, and then a large one.
+    const rows = names.map((name) => figures.rows.findLast((each) => each.name === name));
+    return [`${title}, ${thousands(rows[0].size)} ${unit}`, range(rows.map(({ ratio }) => ratio))];
+  };
+  const ratiosOf = (pattern) =>
+    Object.entries(calls).flatMap(([name, { ours, redis }]) => (pattern.test(name) ? [ours / redis] : []));
+  return table(
+    ['Job', 'Time, compared with redis-cli or Redis'],
+    [
+      job('`--scan`, `--bigkeys`, `--memkeys`, `--hotkeys`', 'keys', '--scan', '--bigkeys', '--memkeys', '--hotkeys'),
+      job('GET on stdin or with `-r`', 'commands', 'GET lines', '-r GET'),
+      job('SET on stdin, or INCR with `-r`', 'commands', 'SET lines', '-r INCR'),
+      job('SET on stdin with `-c` and three primaries', 'commands', 'SET lines, -c, 3 nodes'),
+      job('`--pipe`', 'commands', '--pipe'),
+      job('`KEYS *`', 'keys', 'KEYS *'),
+      ["Lua's library, geometric mean of all functions", fixed(geoMean(ratiosOf(/./)))],
+      ["Lua's `pcall`", range(ratiosOf(/^pcall$/))],
+      ["Lua's `xpcall` and coroutines", range(ratiosOf(/^(xpcall|coroutine)/))],
+    ],
+  );
+}
+
 export const TABLES = {
   method,
   'whole-cluster': wholeCluster,
@@ -436,6 +463,7 @@ export const TABLES = {
   resharding,
   'reshard-clients': reshardClients,
   others,
+  jobs,
 };
 
 /**
