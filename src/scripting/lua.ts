@@ -127,6 +127,8 @@ export class Lua {
   private peakBytes = 0;
   private mayGrow = true;
   private readonly natives: Native[] = [];
+  /** One pointer for each exported C function, because `protected_call` recognizes its own closures by the pointer. */
+  private readonly exported = new Map<string, number>();
   private called: TableFunction[] = [];
   private readonly enter: number;
   private readonly scratch: Address;
@@ -322,7 +324,8 @@ export class Lua {
 
   /** Pops `upvalues` values and pushes a closure of a C function that the binary exports. */
   pushExported(state: Address, name: string, upvalues = 0): void {
-    this.api.lua_pushcclosure(state, this.put(name), upvalues);
+    if (!this.exported.has(name)) this.exported.set(name, this.put(name));
+    this.api.lua_pushcclosure(state, this.exported.get(name)!, upvalues);
   }
 
   /** Pushes a closure for a registered function, with the value at index `i` as its `SHARED` upvalue. */

@@ -36,6 +36,8 @@ const STOPPED: [string, string][] = [
   ['a loop of short pcalls',         'local function f() end while true do pcall(f) end'],
   ['a loop of failing pcalls',       'while true do pcall(error) pcall(function() error() end) end'],
   ['a loop under nested pcalls',     'local function f(n) if n > 0 then return pcall(f, n - 1) end while true do end end pcall(f, 9)'],
+  ['a loop under pcall of pcall',    'pcall(pcall, pcall, function() while true do end end)'],
+  ['a loop under a pcall handler',   'xpcall(function() error(function() while true do end end) end, pcall)'],
   ['a loop of library calls',        "while true do bit.tohex(bit.bor(tonumber('1.5'), tonumber('f', 16), ('%.3f'):format(0.1))) end"],
   ['a loop of commands',             "while true do redis.call('get', 'x') end"],
 ];

@@ -53,6 +53,7 @@ export const NODE_BYTES = 32;
 // LClosure and CClosure
 export const CLOSURE_IS_C = 6;
 export const CLOSURE_PROTO = 16; // of a Lua function
+export const CLOSURE_CODE = 16; // of a C function
 export const CLOSURE_UPVALUES = 24; // of a C function
 
 // Proto

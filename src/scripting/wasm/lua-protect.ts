@@ -8,7 +8,8 @@
  *                         └─ f failed or yielded ────▶ tail call of  continuation(thread, ok, …)
  *
  * A C function could not go on after a yield of its own, but the continuation can. Its `thread` is nil if `f` was not a
- * Lua function, which needs no thread because C code cannot be suspended anyway.
+ * Lua function, which needs no thread because C code cannot be suspended anyway. The exception is `protected_call`
+ * itself, as in `pcall(pcall, g)`: without a thread, SCRIPT KILL could not stop `g`.
  *
  * HOT path (benchmark: lua).
  */
@@ -18,6 +19,7 @@ import {
   CALL_FUNCTION,
   CALL_RESULTS,
   CALL_SAVED_PC,
+  CLOSURE_CODE,
   CLOSURE_IS_C,
   CLOSURE_UPVALUES,
   STATE_BASE,
@@ -84,13 +86,16 @@ const tailCall = (): string => `
 
 const protectedCall = (): string => `
   (param $state i32) (local $upvalues i32) (local $kept i32) (local $thread i32) (local $count i32) (local $call i32)
-  (local $function i32)
-  (local.set $upvalues ${plus(`(i32.load ${field(CALL_FUNCTION, field(STATE_CALL, '$state'))})`, CLOSURE_UPVALUES)})
+  (local $function i32) (local $self i32)
+  (local.set $self (i32.load ${field(CALL_FUNCTION, field(STATE_CALL, '$state'))}))
+  (local.set $upvalues ${plus('$self', CLOSURE_UPVALUES)})
   ;; Without arguments, Redis ends up calling its own status value.
   (if (i32.eqz ${stackSize()}) (then (call ${LUA_PUSHBOOLEAN} $state 1)))
   (block $inThread
     (if (i32.eq ${typeOf(argument(1))} ${TYPE.FUNCTION}) (then
-      (br_if $inThread (i32.eqz ${byteField(CLOSURE_IS_C, `(i32.load ${argument(1)})`)}))))
+      (local.set $function (i32.load ${argument(1)}))
+      (br_if $inThread (i32.eqz ${byteField(CLOSURE_IS_C, '$function')}))
+      (br_if $inThread (i32.eq ${field(CLOSURE_CODE, '$function')} ${field(CLOSURE_CODE, '$self')}))))
     (local.set $count (call ${LUAB_PCALL} $state))
     (if (i32.load ${argument(1)}) (then (return $count)))
     (call ${LUA_PUSHNIL} $state)
