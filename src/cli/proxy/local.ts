@@ -51,7 +51,6 @@ export interface LocalProxy {
 }
 
 const CONFIG_FILE = 'proxy.conf';
-/** Earlier versions wrote another first line, and left the file behind without meaning to keep the proxy. */
 const HEADER = '# Written by "sextet up" at each start, until "sextet up --no-proxy".';
 const PID_FILE = 'proxy.pid';
 const STOP_TIMEOUT_MS = 5000;
@@ -61,14 +60,12 @@ const START_ATTEMPTS = 3;
 export async function localProxyOf(dir: ClusterDirectory): Promise<LocalProxy | null> {
   const path = join(dir.path, CONFIG_FILE);
   if (!isOwn(dir.path, CONFIG_FILE) || isMissing(path)) return null;
-  const isKept = withFile(path, () => readFileSync(path, 'utf8')).startsWith(HEADER);
   const pid = runningPid(dir);
-  if (!isKept && pid === null) return null;
   const { settings } = readConfig(path);
   const port = settings.port || settings['tls-port'];
   // A killed proxy leaves its pid file, and the pid may have been reused.
   const running = pid !== null && !(await isPortFree(port));
-  return isKept || running ? { host: LOCALHOST, port, pid: running ? pid : null, running } : null;
+  return { host: LOCALHOST, port, pid: running ? pid : null, running };
 }
 
 /** Starts, moves or removes the proxy of a running cluster. A proxy that fits the options keeps its clients. */

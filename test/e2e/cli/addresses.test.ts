@@ -187,13 +187,6 @@ test('the data directory comes before a server at the own default', async () => 
   });
 });
 
-test('status ignores a proxy.conf that an earlier version has left behind', async () => {
-  const path = join(data, 'proxy.conf');
-  writeFileSync(path, expand('# Written by "sextet up --proxy" at each start.\nport $CLOSED\n'));
-  onTestFinished(() => rmSync(path));
-  expect(await run('status --dir $DATA')).toMatch(/\n0$/);
-});
-
 test.each(['copy', 'restore'])('%s names the target that it has chosen', async (name) => {
   expect(await run(`${name} $SAVED --replace --dir $DATA`)).toContain(expand('Using 127.0.0.1:$PORT as the target'));
 });
