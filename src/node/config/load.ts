@@ -40,6 +40,10 @@ export const DEPRECATED = [
   'list-max-ziplist-value',
   'lua-replicate-commands',
   'events-per-io-thread',
+  // Not from Redis. A lab link or a node's redis.conf from an earlier release can have these.
+  'cluster-verify-primary-id',
+  'repl-stream-before-replies',
+  'short-entry-header',
 ];
 
 /**
