@@ -13,7 +13,7 @@ async function overflowBacklog(source) {
   await source.call('DEL', 'filler');
 }
 
-/** Follows and stops, and then gives the state the form in released-state.txt, which the build of 5e35ed62 wrote. */
+/** Follows and stops, and then gives the state the form of a file that the build of 5e35ed62 wrote. */
 async function releasedState(t, source, target) {
   await (await t.follow(source, target, '--state', 'present.json')).stop();
   const values = {
@@ -25,7 +25,7 @@ async function releasedState(t, source, target) {
     TARGET_REPLID: await infoField(target, 'master_replid'),
     OFFSET: await infoField(source, 'master_repl_offset'),
   };
-  const template = readFileSync(new URL('released-state.txt', import.meta.url), 'utf8');
+  const template = readFileSync(new URL('../../../golden/released/5e35ed62/copy-state.txt', import.meta.url), 'utf8');
   return t.file(
     'released.json',
     template.replace(/<(\w+)>/g, (_, name) => values[name]),
