@@ -107,20 +107,18 @@ test('a wall clock jump of an hour does not change the cluster state (redis #641
 });
 
 test.each(FEW_SEEDS)(
-  'seed %i: after MEET over unreliable links, either both nodes know each other or neither (valkey #461)',
+  'seed %i: once the sender of a MEET over unreliable links knows its target, all nodes know each other (valkey #461)',
   (seed) => {
     const sim = threePrimaries(seed);
     sim.addNode(7009);
     sim.linkBreakRate = 0.6;
-    for (let i = 0; i < 3; i++) {
+    for (let i = 0; i < 500 && !knows(sim, 7001, 4); i++) {
       sim.meet(7001, 7009);
       sim.run(3000);
     }
+    expect(knows(sim, 7001, 4)).toBe(true);
     sim.linkBreakRate = 0;
-    if (knows(sim, 7001, 4) || knows(sim, 7009, 4)) {
-      // If either side completed the handshake, all nodes soon know each other.
-      expect(sim.runUntil(() => [...PRIMARIES, 7009].every((port) => knows(sim, port, 4)), 15_000)).toBe(true);
-    }
+    expect(sim.runUntil(() => [...PRIMARIES, 7009].every((port) => knows(sim, port, 4)), 15_000)).toBe(true);
   },
 );
 
