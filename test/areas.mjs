@@ -23,20 +23,20 @@ export const AREAS = {
     minutes: 0,
     sources: `src/base/ src/resp/ src/keyspace/ src/commands/ src/scripting/ src/node/scripting/
       src/node/blocking/ src/node/pubsub/ src/node/memory`,
-    parts: 'official-external diff compaction limits allocations',
+    parts: 'official-external diff compaction limits allocations packages vitest-long',
     e2e: 'caching/ clients/ streams/ encoding process/long-values',
   }),
   profiles: area({
     about: 'the profiles of Valkey 9 and Redis 8, and ElastiCache',
     minutes: 0,
     sources: 'src/base/profile src/base/services/ src/commands/profile src/node/service/ src/node/config/profile',
-    parts: 'profile formats cluster-modern managed',
+    parts: 'profile formats cluster-modern managed mutations-profiles',
   }),
   server: area({
     about: 'the process, connections, configuration and TLS',
     minutes: 0,
     sources: 'src/server/ src/node/ src/acl/ bin/sextet-server',
-    parts: 'official-spawned matched-lines containers',
+    parts: 'official-spawned matched-lines containers official-tls harness-recovery metrics',
     e2e: 'certificates connections file-modes log permissions process/ runtime-features',
   }),
   persistence: area({
@@ -62,7 +62,7 @@ export const AREAS = {
     minutes: 0,
     sources: `src/gossip/ src/slots/ src/node/cluster/ src/node/durable/ src/node/migration/
       src/commands/cluster/ src/sim/ src/cli/sim/`,
-    parts: 'cluster official-runtest-cluster linearizability found-seeds hunt',
+    parts: 'cluster official-runtest-cluster linearizability found-seeds hunt official-cluster-mode soak mutations-sim',
     e2e: 'deploy/durability',
   }),
   sentinel: area({
@@ -111,7 +111,7 @@ export const AREAS = {
     about: "redis-cli, and sextet's own client and shims",
     minutes: 0,
     sources: 'src/redis-cli/ src/client/ src/parsers/ src/cli/client.ts src/cli/shims.ts src/deploy/shims.ts',
-    parts: 'cli cluster-cli drop-in',
+    parts: 'cli cluster-cli drop-in tutorials',
     e2e: 'redis-cli/',
   }),
   embed: area({
@@ -125,7 +125,7 @@ export const AREAS = {
     about: '`explore()` and `sextet race`',
     minutes: 0,
     sources: 'src/explore/ src/embed/relay/ src/embed/check/ src/cli/race/',
-    parts: 'explore relay verdicts',
+    parts: 'explore relay verdicts leaks races check-advice',
     e2e: 'explore/',
   }),
   learn: area({

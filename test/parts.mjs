@@ -12,7 +12,8 @@
  * its end would leave a core idle. A part does one thing at a time, unless it is declared `withWorkers`.
  *
  * The gate must stay below 20 minutes on two cores. A new check goes into `release`, unless it is the only check of
- * its feature. Each part with `ci` or `release` commands belongs to an area of `areas.mjs`.
+ * its feature. A runner that nothing runs soon stops working, so a slow part gets a short form in `release`, or a row
+ * in `fuzzers.mjs`. Each part belongs to an area of `areas.mjs`.
  *
  * @typedef {object} Part
  * @property {string} name
@@ -53,6 +54,16 @@ const TLS_UNITS = [
 ].join(',');
 const forced = (program) => `SEXTET_FORCE_COMPACTION=1 ${program}`;
 const NEWER_PROFILES = ['--profile valkey-9', '--profile redis-8'];
+/** The runner of each simulation's mutations, and one row that its first seed catches. */
+const MUTATION_SAMPLES = {
+  'mutations.mjs': 'second-vote',
+  'proxy-sim.mjs': 'P6-recovery-never-ends',
+  'search-sim.mjs': 'F4-cover-never-full',
+  'features-sim.mjs': 'E1-eviction-not-replicated',
+  'durable-sim.mjs': 'D2-only-writes-held',
+  'copy.mjs': 'G2-prunes-every-key',
+  'admin.mjs': 'C2-no-functions',
+};
 
 /** @type {Part[]} */
 // biome-ignore format: a table
@@ -63,15 +74,17 @@ export const PARTS = [
   vitest('vitest-quick', '`npm test` on Node.js 24', 'SEXTET_SKIP_BUILD= test/platforms/with-node.mjs 24 npm test --', {
     ci: [''],
   }),
-  vitest('platform-oldest-node', '`npm test` on Node.js 20', `${VITEST} --project unit --project e2e`, {
-    release: [''],
-    long: [],
+  vitest('platform-node-lines', '`npm test` on Node.js 20, and at full length on the other supported lines', '', {
+    release: [`${VITEST} --project unit --project e2e`],
+    long: ['22 npm test', '24 npm run test:rest', '26 npm test'].map((run) => `test/platforms/with-node.mjs ${run} --`),
   }),
   vitest('vitest-rest-unit', 'the slower unit tests', `${VITEST} --project rest-unit`, { ci: [''] }),
   vitest('vitest-samples', 'a few tests of the next two parts', `${VITEST} --mode samples`, { ci: [''], long: [] }),
   vitest('vitest-rest-slow', 'the slowest unit tests', `${VITEST} --project rest-slow`, { release: [''] }),
   vitest('vitest-rest-e2e', 'the slower tests with real processes', `${VITEST} --project rest-e2e`, { release: [''] }),
-  vitest('vitest-long', 'all Vitest files with all seeds and sizes', `SEXTET_LONG=1 SEXTET_BROWSER=1 ${VITEST}`),
+  vitest('vitest-long', 'all Vitest files with all seeds and sizes', `SEXTET_LONG=1 SEXTET_BROWSER=1 ${VITEST}`, {
+    release: ['test/keyspace/database test/modules/json/containers test/scripting/scripts'],
+  }),
   part('found-seeds', 'every seed that has found a fault', `SEXTET_LONG=1 ${VITEST} --maxWorkers 1`, {
     release: ['test/sim/seeds/found'],
     long: [],
@@ -154,7 +167,7 @@ export const PARTS = [
     long: [],
   }),
   suite('official-cluster-mode', 'the official suite against a one-node cluster',
-    'test/conformance/official/run.mjs --cluster-mode'),
+    'test/conformance/official/run.mjs --cluster-mode', { release: ['--unit unit/multi,unit/keyspace,unit/pubsub'] }),
   suite('official-runtest-cluster', 'the official cluster suite, on twenty nodes',
     'test/conformance/official/instances.mjs', {
     release: [''],
@@ -167,10 +180,11 @@ export const PARTS = [
   }),
   withWorkers('official-tls', 'its units on TLS, authentication and replication, over TLS',
     'test/conformance/official/run.mjs --spawned --tls', {
+    release: ['--unit unit/tls,unit/wait'],
     long: [`--unit ${TLS_UNITS}`],
   }),
   part('harness-recovery', 'each official harness reports a failure and continues',
-    'test/conformance/official/harness-recovery.mjs'),
+    'test/conformance/official/harness-recovery.mjs', { release: [''] }),
 
   suite('profile-official-spawned', 'the suites of Valkey and Redis 8 (downloads them)',
     'test/conformance/official/profiles/run.mjs --mode spawned', {
@@ -180,12 +194,17 @@ export const PARTS = [
   // Valkey's failover2 and replica-migration-slow each need two cores.
   suite('profile-official-cluster', 'their cluster units',
     'test/conformance/official/profiles/run.mjs --mode cluster --jobs 1', {
+    release: [
+      '--profile valkey-9 --unit unit/cluster/half-migrated-slot,unit/cluster/multi-slot-operations',
+      '--profile redis-8 --unit unit/cluster/announced-endpoints',
+    ],
     long: NEWER_PROFILES,
   }),
   suite('profile-official-runtest-cluster', "Redis 8's cluster suite",
-    'test/conformance/official/instances.mjs --profile redis-8'),
+    'test/conformance/official/instances.mjs --profile redis-8', { release: ['--unit 16'] }),
   suite('profile-official-sentinel', 'the Sentinel suites of Valkey and Redis 8',
     'test/conformance/sentinel/suite.mjs', {
+    release: ['--profile valkey-9 --unit 17'],
     long: NEWER_PROFILES,
   }),
   part('profile-diff', 'random commands against Valkey and Redis 8', 'test/conformance/differential/run.mjs', {
@@ -227,11 +246,9 @@ export const PARTS = [
   part('modules-probabilistic', 'random BF, CF, CMS, TOPK and TDIGEST commands (downloads RedisBloom)',
     'test/conformance/modules/probabilistic.mjs', { release: ['--cases 30'] }),
 
-  part('compaction-models', 'the model tests while all data keeps moving', forced(`${VITEST} --maxWorkers 1`), {
-    long: ['test/keyspace/types keyspace/database keyspace/expiry-index test/persistence'],
-  }),
-  vitest('compaction-sim', 'the simulator while all data keeps moving', forced(VITEST), {
-    long: ['test/sim/seeds test/sim/atomic-migration'],
+  vitest('compaction-vitest', 'the model tests and the simulator while all data keeps moving', forced(VITEST), {
+    release: ['keyspace/database keyspace/expiry-index'],
+    long: ['test/keyspace/types test/persistence', 'test/sim/seeds test/sim/atomic-migration'],
   }),
   part('compaction-diff', 'random commands while all data keeps moving',
     forced('test/conformance/differential/run.mjs'), {
@@ -240,6 +257,7 @@ export const PARTS = [
   }),
   withWorkers('compaction-official', 'the official suite while all data keeps moving',
     forced('test/conformance/official/run.mjs'), {
+    release: ['--unit unit/type/hash,unit/keyspace'],
     // unit/type/incr asserts that a value keeps its address.
     long: ['--except unit/type/incr', '--spawned --except unit/type/incr'],
   }),
@@ -254,7 +272,9 @@ export const PARTS = [
     release: ['file 5000', 'conf 5000', 'restore 5000'],
     long: ['file 100000', 'conf 100000', 'restore 100000'],
   }),
-  part('rdb-memory', 'the estimates of `sextet rdb` against MEMORY USAGE', ts('test/conformance/rdb/memory.ts')),
+  part('rdb-memory', 'the estimates of `sextet rdb` against MEMORY USAGE', ts('test/conformance/rdb/memory.ts'), {
+    release: [''],
+  }),
 
   part('aof-round-trip', 'append-only files to redis-server and back', ts('test/conformance/aof/round-trip.ts')),
   part('aof-both-ways', 'the same between processes, with redis-check-aof', ts('test/conformance/aof/both-ways.mjs'), {
@@ -308,7 +328,7 @@ export const PARTS = [
     long: ['--profile redis-7.0', ...NEWER_PROFILES].map((profile) => `${profile} --cases 120`),
   }),
   part('cluster-gaps', 'gaps of the protocol that real servers share (downloads them)',
-    'test/conformance/cluster/gaps.mjs'),
+    'test/conformance/cluster/gaps.mjs', { release: ['--only voters,leftovers --cases 1'] }),
   part('cluster-failovers', 'failovers under writers, accounting for each write',
     'test/conformance/cluster/failovers/rounds.mjs', {
     ci: ['--rounds 1'],
@@ -316,6 +336,7 @@ export const PARTS = [
   }),
   part('cluster-workers', 'consumer groups while primaries are killed',
     'test/conformance/cluster/failovers/workers.mjs', {
+    release: ['--seconds 5'],
     long: ['', '--how failover'],
   }),
   part('cluster-resharding', 'slots move under writers', 'test/conformance/cluster/under-load.mjs', {
@@ -345,6 +366,7 @@ export const PARTS = [
   }),
   part('soak', 'six processes under kills, pauses, partitions and slot migrations (Linux)',
     'test/integration/soak/run.mjs', {
+    release: ['--server mixed --rounds 1'],
     long: ['--profile redis-7.0', ...NEWER_PROFILES].map((profile) => `${profile} --server mixed --rounds 8`),
   }),
 
@@ -361,6 +383,7 @@ export const PARTS = [
 
   part('proxy-counters', 'counters through the proxy during failovers and a reshard',
     'test/conformance/proxy/counters.mjs', {
+    release: ['--failovers 2 --slots 50'],
     long: ['', '--server real --failovers 10 --threads 2'],
   }),
   part('proxy-diff', 'the commands that the proxy parses or combines, and one server',
@@ -370,17 +393,23 @@ export const PARTS = [
     long: ['', '--server real --seed 2'],
   }),
   part('proxy-redis-py', "redis-py's standalone tests through the proxy (downloads them)",
-    'test/conformance/proxy/redis-py.mjs'),
+    'test/conformance/proxy/redis-py.mjs', { release: ['--profile redis-8 --protocol 3 --only scan,pipeline'] }),
   part('containers', 'clients behind NAT, in network namespaces (Linux)', 'test/integration/containers/nat.mjs', {
     release: ['--only compose --clients redis-cli'],
   }),
-  part('metrics', 'the metrics port against promtool and redis_exporter', 'test/integration/containers/metrics.mjs'),
+  part('metrics', 'the metrics port against promtool and redis_exporter', 'test/integration/containers/metrics.mjs', {
+    release: [''],
+  }),
 
   part('limits-memory', 'huge requests to a server with little memory', 'test/integration/limits/run.mjs', {
     release: ['--rounds 1 --requests 400 --seed 2', '--rounds 1'],
   }),
-  part('limits-many', '150,000 repetitions of each repeatable argument', 'test/integration/limits/many.mjs'),
-  part('limits-heap', 'commands on large values with a small JavaScript heap', 'test/integration/limits/heap.mjs'),
+  part('limits-many', '150,000 repetitions of each repeatable argument', 'test/integration/limits/many.mjs', {
+    release: ['--cases 6'],
+  }),
+  part('limits-heap', 'commands on large values with a small JavaScript heap', 'test/integration/limits/heap.mjs', {
+    release: ['--heap 32 --size 400000 --cases 4'],
+  }),
 
   part('sentinel-live', 'sentinels with client libraries, Redis and Valkey (downloads it)',
     'test/conformance/sentinel/live.mjs', {
@@ -390,6 +419,7 @@ export const PARTS = [
 
   part('copy-matrix', '`sextet copy` between all kinds of servers (downloads them)',
     'test/conformance/copy/matrix.mjs', {
+    release: ['--pairs real:ours,ours:valkey,redis8:ours'],
     long: ['--huge', '--huge --scan'],
   }),
   part('copy-guarantees', 'the six guarantees of `sextet copy`, with real servers',
@@ -399,7 +429,7 @@ export const PARTS = [
     long: ['real', 'valkey', 'redis8', 'ours'].map((kind) => `--server ${kind}`),
   }),
   part('copy-memory', 'the memory of copy, compare, backup and restore with huge keys',
-    'test/conformance/copy/memory.mjs'),
+    'test/conformance/copy/memory.mjs', { release: ['--types string --only PSYNC'] }),
   part('copy-follow', '`sextet copy --follow` under writers, kills, failovers and reshards',
     'test/conformance/copy/follow.mjs', {
     release: ['--rounds 2'],
@@ -414,14 +444,19 @@ export const PARTS = [
   part('cli-official', "the official suite's unit on redis-cli, with the shim", 'test/conformance/cli/official.mjs', {
     release: [''],
   }),
-  withWorkers('tutorials', 'public tutorials, followed with redis-cli', 'test/conformance/tutorials/run.mjs'),
+  withWorkers('tutorials', 'public tutorials, followed with redis-cli', 'test/conformance/tutorials/run.mjs', {
+    release: ['--only terminals'],
+  }),
   part('drop-in', 'launch scripts and tutorials with only the shims of an installed package',
     'test/integration/drop-in/run.mjs', {
     release: ['--only script'],
   }),
-  part('packages', 'BullMQ, Celery, Redlock and others (downloads them)', 'test/integration/packages/run.mjs'),
+  // The README names these libraries, so a release runs all of them.
+  part('packages', 'BullMQ, Celery, Redlock and others (downloads them)', 'test/integration/packages/run.mjs', {
+    release: [''],
+  }),
   part('check-advice', "the cluster check's advice, followed on three real shards",
-    'test/integration/packages/check-advice.mjs'),
+    'test/integration/packages/check-advice.mjs', { release: ['--only ioredis'] }),
   part('api-calls', 'random calls that change a test cluster, and a model of its keys',
     'test/integration/api/random-calls.mjs', {
     ci: ['--seed 2 --runs 4 --steps 8'],
@@ -432,9 +467,9 @@ export const PARTS = [
     release: ['--only ioredis,lasting --cases 1'],
   }),
   part('leaks', 'the search for leaks, on published packages before and after their fixes',
-    'test/integration/leaks/run.mjs'),
+    'test/integration/leaks/run.mjs', { release: ['--only pairs,correct --cases 1'] }),
   part('races', '`together` on packages before and after their fixes, and on correct programs',
-    'test/integration/races/run.mjs'),
+    'test/integration/races/run.mjs', { release: ['--only pairs,correct --cases 1'] }),
   part('verdicts', 'the verdicts of explore() and race on broken and fixed programs',
     'test/integration/verdicts/run.mjs', {
     ci: ['--only http --cases 1 --seed 10'],
@@ -462,51 +497,49 @@ export const PARTS = [
     release: ['--commands 3000'],
   }),
   part('modules-redis-py', "redis-py's tests of JSON and the probabilistic types",
-    'test/conformance/modules/redis-py.mjs'),
+    'test/conformance/modules/redis-py.mjs', { release: ['--protocol 3'] }),
   part('modules-vectors', 'random arrays, series, vectors, shapes, beside Redis 8.8',
     'test/conformance/vectors/differential.mjs', {
     release: ['--cases 6 --seed 101'],
   }),
   part('modules-vector-recall', 'HNSW finds as much as in the real module, on many kinds of data',
-    'test/conformance/vectors/recall.mjs'),
+    'test/conformance/vectors/recall.mjs', { release: ['--shard 1/16 --count 2000'] }),
   part('modules-vector-interop', 'vector sets and arrays move to and from Redis 8.8',
-    'test/conformance/vectors/interop.mjs'),
-  part('modules-timeseries', 'time series move to and from the real module', 'test/conformance/modules/timeseries.mjs'),
+    'test/conformance/vectors/interop.mjs', { release: [''] }),
+  part('modules-timeseries', 'time series move to and from the real module',
+    'test/conformance/modules/timeseries.mjs', {
+    release: [''],
+  }),
   part('modules-suites', "other projects' tests of Redis 8's types (downloads them)",
-    'test/conformance/modules/suites.mjs'),
+    'test/conformance/modules/suites.mjs', { release: ['--sources redis-py --types timeseries,arrays'] }),
   part('modules-node-redis', "node-redis' JSON and Bloom clients during a failover",
-    'test/conformance/modules/node-redis.mjs'),
+    'test/conformance/modules/node-redis.mjs', { release: [''] }),
 
   part('formats', 'files, payloads and replication with Valkey and Redis 8', 'test/conformance/formats/exchange.mjs', {
     ci: ['--rounds 1 --commands 300 --own-profile'],
   }),
-  part('mutations-profiles', 'a test fails for each profile row that is set back', 'test/mutation/profiles.mjs'),
-  part('mutations-sim', 'the simulator catches each seeded fault', 'test/mutation/mutations.mjs'),
-  part('mutations-proxy', 'the simulator catches each seeded fault of the proxy', 'test/mutation/proxy-sim.mjs'),
-  part('mutations-search', 'the simulator catches each seeded fault of Search', 'test/mutation/search-sim.mjs'),
-  part('mutations-features', 'drawn seeds catch the faults of feature pairs', 'test/mutation/features-sim.mjs'),
-  part('mutations-durable', 'the simulator catches each removed rule of `durability quorum`',
-    'test/mutation/durable-sim.mjs'),
-  part('mutations-copy', 'the simulator catches each removed safeguard of `sextet copy`', 'test/mutation/copy.mjs'),
-  part('mutations-admin', 'the simulator catches each removed rule of a cluster change', 'test/mutation/admin.mjs'),
+  part('mutations-profiles', 'a test fails for each profile row that is set back', 'test/mutation/profiles.mjs', {
+    release: ['--shard 1/40'],
+  }),
+  part('mutations-sim', 'each simulation catches the faults that are seeded for it', '', {
+    release: Object.entries(MUTATION_SAMPLES).map(([runner, row]) => `test/mutation/${runner} ${row}`),
+    long: Object.keys(MUTATION_SAMPLES).map((runner) => `test/mutation/${runner}`),
+  }),
   part('allocations', 'commands allocate nothing on the JavaScript heap', 'bench/server/allocations.mjs', {
     ci: ['--until INCR'],
   }),
-  vitest('platform-macos', 'tests with real processes in an imitation of a Mac', 'test/platforms/macos.mjs', {
-    long: [`${VITEST} --project unit --project e2e --project rest-e2e`],
+  part('platform-macos', 'a launch script and the tests in an imitation of a Mac', 'test/platforms/macos.mjs', {
+    release: ['test/integration/drop-in/run.mjs --only script'],
+    long: [`${VITEST} --maxWorkers 1 --project unit --project e2e --project rest-e2e`],
   }),
-  part('platform-shims', 'a launch script with the shims in that imitation', 'test/platforms/macos.mjs', {
-    long: ['test/integration/drop-in/run.mjs --only script'],
-  }),
-  part('platform-wine', 'smoke test with Node for Windows under Wine', 'test/platforms/smoke.mjs wine'),
-  vitest('platform-node-lines', '`npm test` on the other supported lines of Node.js', 'test/platforms/with-node.mjs', {
-    long: ['22 npm test --', '24 npm run test:rest --', '26 npm test --'],
-  }),
-  part('platform-runtimes', 'smoke test on Node 20 to 26, Bun and Deno (downloads them)', 'test/platforms/smoke.mjs', {
+  part('platform-runtimes', 'smoke test on Node 20 to 26, Bun and Deno (downloads them), and under Wine',
+    'test/platforms/smoke.mjs', {
     release: ['runtimes'],
-    long: [],
+    long: ['wine'],
   }),
-  part('platform-ioredis', 'sextet/ioredis with ioredis 4, 5 and 6 (downloads them)', 'test/platforms/ioredis.mjs'),
+  part('platform-ioredis', 'sextet/ioredis with ioredis 4, 5 and 6 (downloads them)', 'test/platforms/ioredis.mjs', {
+    release: ['4.28.5 5 6'],
+  }),
   part('python-lint', 'ruff on all Python files, and mypy on the package', 'test/integration/pytest/lint.mjs', {
     ci: [''],
   }),
@@ -519,7 +552,9 @@ export const PARTS = [
   part('matched-lines', 'sextet and Redis 7.0 print what launchers look for', 'test/release/words/matched-lines.mjs', {
     release: [''],
   }),
-  part('platform-types', 'the types of each module match its JavaScript (downloads attw)', 'test/platforms/types.mjs'),
+  part('platform-types', 'the types of each module match its JavaScript (downloads attw)', 'test/platforms/types.mjs', {
+    release: [''],
+  }),
   part('managed', 'public reports about ElastiCache, with their libraries (downloads them)',
     'test/integration/managed/run.mjs', {
     release: [''],
@@ -545,7 +580,7 @@ export const PARTS = [
     long: [],
   }),
   part('modules-search-storage', 'search indexes move to and from RediSearch',
-    'test/conformance/modules/search-storage.mjs'),
+    'test/conformance/modules/search-storage.mjs', { release: [''] }),
   part('search-suites', "redis-py's and RedisVL's tests of Search (downloads them)",
-    'test/conformance/search/suites/run.mjs'),
+    'test/conformance/search/suites/run.mjs', { release: ['--only redis-py-resp3'] }),
 ];

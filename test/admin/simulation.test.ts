@@ -1,4 +1,4 @@
-/** A few seeds of `sextet sim --admin`. `npm run hunt` and the part `mutations-admin` run more. */
+/** A few seeds of `sextet sim --admin`. `npm run hunt` and the part `mutations-sim` run more. */
 import { expect, test } from 'vitest';
 import { finish, runSimulation } from '../../src/cli/sim/simulations.js';
 import { compileLua } from '../../src/server/lua-module.js';

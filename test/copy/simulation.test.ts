@@ -1,4 +1,4 @@
-/** A few seeds of `sextet sim --copy`. `npm run hunt` and the part `mutations-copy` run more. */
+/** A few seeds of `sextet sim --copy`. `npm run hunt` and the part `mutations-sim` run more. */
 import { expect, test } from 'vitest';
 import { runSimulation } from '../../src/cli/sim/simulations.js';
 import { COPY_SIMULATION, scriptFor } from '../../src/copy/simulation/run.js';

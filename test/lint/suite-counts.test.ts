@@ -40,9 +40,10 @@ test('CONFORMANCE.md has the counts of each suite, the part that runs it, and wh
   expect(Object.fromEntries(rows.map(([suite, ours, real]) => [suite, [ours, real]]))).toEqual(COUNTS);
   const parts = PARTS.filter(({ hasUnits }) => hasUnits).map(({ name }) => `\`${name}\``);
   expect(new Set(rows.map((cells) => cells[3]))).toEqual(new Set(parts));
-  const required = PARTS.filter(({ hasUnits, release }) => hasUnits && release.length > 0);
-  const marked = rows.filter((cells) => cells[4] === 'each release').map((cells) => cells[3].slice(1, -1));
-  expect(new Set(marked)).toEqual(new Set(required.map(({ name }) => name)));
+  const released = PARTS.filter(({ hasUnits, release }) => hasUnits && release.length > 0);
+  const expected = released.map(({ name, release }) => [name, /--unit /.test(release[0]) ? 'sampled' : 'each release']);
+  const marked = rows.filter((cells) => ['sampled', 'each release'].includes(cells[4]));
+  expect(new Map(marked.map((cells) => [cells[3].slice(1, -1), cells[4]]))).toEqual(new Map(expected));
 });
 
 test('CONFORMANCE.md counts the tests of redis-cli and the patches', () => {

@@ -9,6 +9,7 @@ import { runParts, selectParts } from '../../scripts/part-runner.mjs';
 import { AREAS, areasOf, partsOfAreas } from '../areas.mjs';
 import { EXHAUSTIVE, RELEASE_ONLY } from './file-lists.mjs';
 import { shardOf } from '../conformance/official/unit-queue.mjs';
+import { FUZZERS } from '../fuzzers.mjs';
 import { PARTS } from '../parts.mjs';
 
 const ROOT = join(import.meta.dirname, '..', '..');
@@ -109,7 +110,8 @@ describe('the test suite runner', () => {
 
 describe('the PARTS table of test suites', () => {
   const commands = PARTS.flatMap(({ long, release, ci }) => [...long, ...release, ...ci]);
-  const programs = new Set(commands.map((command) => /(test|scripts|bench|node_modules)\/\S+/.exec(command)![0]));
+  const programOf = (command) => /(test|scripts|bench|node_modules)\/\S+/.exec(command)![0];
+  const programs = new Set(commands.map(programOf));
 
   test('refers only to programs that exist', () => {
     expect([...programs].filter((path) => !existsSync(join(ROOT, path)))).toEqual([]);
@@ -128,9 +130,23 @@ describe('the PARTS table of test suites', () => {
     expect(single.flat().filter((command) => /vitest\.mjs run(?!.* --maxWorkers 1)/.test(command))).toEqual([]);
   });
 
-  test('has each part of the gate and of a release in an area, and each slow end-to-end file', () => {
+  test('has no part that neither the gate, nor a release, nor a hunt runs', () => {
+    const hunted = Object.values(FUZZERS).map(programOf);
+    // If several parts share a runner, its fuzzer may use the mode of another part.
+    const isHunted = (part) => {
+      const program = programOf(part.long[0]);
+      const users = PARTS.filter(({ ci, release, long }) =>
+        [...ci, ...release, ...long].map(programOf).includes(program),
+      );
+      return hunted.includes(program) && users.length === 1;
+    };
+    const unplaced = PARTS.filter((part) => part.ci.length + part.release.length === 0 && !isHunted(part));
+    expect(unplaced.map(({ name }) => name)).toEqual([]);
+  });
+
+  test('has each part in an area, and each slow end-to-end file', () => {
     const inAreas = partsOfAreas(Object.keys(AREAS)).map(({ name }) => name);
-    const others = PARTS.filter(({ name, ci, release }) => ci.length + release.length > 0 && !inAreas.includes(name));
+    const others = PARTS.filter(({ name }) => !inAreas.includes(name));
     expect(others.map(({ name }) => name)).toEqual([
       'types',
       'lint',
