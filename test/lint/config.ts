@@ -168,6 +168,6 @@ export const EXEMPT: readonly Exemption[] = [
   { rule: 'namedExports', path: /\/mutation\/stryker/, reason: 'Stryker and Vitest read the default export' },
   { rule: 'shortLines', path: /^src\/embed\/control\/actions\.ts$/, reason: ROWS },
   { rule: 'shortLines', path: /^src\/node\/config\/table\.ts$/, reason: ROWS },
-  { rule: 'shortLines', path: /^test\/mutation\/(mutations|admin|copy|proxy-sim)\.mjs$/, reason: ROWS },
+  { rule: 'shortLines', path: /^test\/mutation\/(cluster|admin|copy|proxy)-rows\.mjs$/, reason: ROWS },
   { rule: 'shortLines', path: /^test\/copy\/core\/plan\.test\.ts$/, reason: ROWS },
 ];
