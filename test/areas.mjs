@@ -52,7 +52,7 @@ export const AREAS = {
     minutes: 0,
     sources: 'src/replication/ src/node/replication/',
     parts: 'replication formats',
-    e2e: 'backlog-lesson',
+    e2e: 'learn/backlog-lesson',
     units: `unit/wait integration/failover integration/psync2 integration/replication
       integration/replication-2 integration/replication-3 integration/replication-4
       integration/replication-buffer integration/replication-psync`,
@@ -110,7 +110,7 @@ export const AREAS = {
   'redis-cli': area({
     about: "redis-cli, and sextet's own client and shims",
     minutes: 0,
-    sources: 'src/redis-cli/ src/client/ src/parsers/ src/cli/client.ts src/cli/shims.ts src/deploy/shims.ts',
+    sources: 'src/redis-cli/ src/client/ src/parsers/ src/cli/redis-cli.ts src/cli/shims.ts src/deploy/shims.ts',
     parts: 'cli cluster-cli drop-in tutorials',
     e2e: 'redis-cli/',
   }),

@@ -318,7 +318,7 @@ export const PARTS = [
     release: ['--only url,programs'],
     long: ['--only faults,endings'],
   }),
-  part('cluster-cli', '`sextet cli --cluster` against redis-cli (Linux)', ts('test/conformance/cluster-cli/run.mjs'), {
+  part('cluster-cli', '`sextet cli --cluster` against redis-cli (Linux)', ts('test/conformance/shim-cluster/run.mjs'), {
     release: ['--cases 2'],
     long: ['', '--nodes real', '--nodes real --profile valkey-9 --only safety'],
   }),
@@ -437,11 +437,11 @@ export const PARTS = [
   }),
 
   part('cli-lines', 'generated command lines with the shim and with three real clients',
-    'test/conformance/cli/compare.mjs', {
+    'test/conformance/shim/compare.mjs', {
     ci: ['--cases 60'],
     long: ['--client real', '--client valkey', '--client redis8'],
   }),
-  part('cli-official', "the official suite's unit on redis-cli, with the shim", 'test/conformance/cli/official.mjs', {
+  part('cli-official', "the official suite's unit on redis-cli, with the shim", 'test/conformance/shim/official.mjs', {
     release: [''],
   }),
   withWorkers('tutorials', 'public tutorials, followed with redis-cli', 'test/conformance/tutorials/run.mjs', {

@@ -7,7 +7,7 @@ import { rangeArguments, rangesText } from '../slots/atomic/dialect.js';
 import { sleep } from '../client/client-host.js';
 import { withoutArguments } from '../client/errors.js';
 import { arrayOf } from '../client/reply-decoder.js';
-import { formatRanges, rangesOf } from '../parsers/plan.js';
+import { formatRanges, rangesOf } from '../slots/role-plan.js';
 import { needsReplicasToWrite } from './acceptance.js';
 import { Refusal } from './errors.js';
 import { ask, missingAfter, ownLineOf, recordsIn, send, waitUntil } from './operations.js';

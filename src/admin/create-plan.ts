@@ -1,5 +1,5 @@
 /** Assigns slots and roles to the nodes of a new cluster on any hosts, as `redis-cli --cluster create` does. */
-import { SLOT_COUNT, type SlotRange } from '../parsers/plan.js';
+import { SLOT_COUNT, type SlotRange } from '../slots/role-plan.js';
 
 export interface Placed {
   readonly host: string;

@@ -7,7 +7,7 @@
  *    keys on both               the slot stays open, because clients reach all its keys only in that state
  */
 import type { NodeLine } from '../parsers/cluster-nodes.js';
-import { slotsIn } from '../parsers/plan.js';
+import { slotsIn } from '../slots/role-plan.js';
 import { UserError } from '../system/user-error.js';
 import { type Handoff, handOff, prepareClaim } from './handoff.js';
 import { foreignMarks } from './marks.js';

@@ -14,7 +14,7 @@ import { isDurable } from '../parsers/durability.js';
 import { parseInfo } from '../parsers/info.js';
 import type { Argument } from '../client/batch.js';
 import { sleep } from '../client/client-host.js';
-import { rangesOf, slotsIn } from '../parsers/plan.js';
+import { rangesOf, slotsIn } from '../slots/role-plan.js';
 import { nameOf, type View } from '../parsers/topology.js';
 import { ChangeError } from './errors.js';
 import { requireNoForeignMarks } from './marks.js';

@@ -6,7 +6,7 @@
  * seen, and no slot with such a mark is claimed.
  */
 import type { NodeLine, SlotMove } from '../parsers/cluster-nodes.js';
-import { formatRanges, rangesOf, slotsIn } from '../parsers/plan.js';
+import { formatRanges, rangesOf, slotsIn } from '../slots/role-plan.js';
 import type { View } from '../parsers/topology.js';
 import { ChangeError } from './errors.js';
 import { ownLineOf, replicasOf, setSlots, viewOf, waitUntil } from './operations.js';

@@ -7,7 +7,7 @@ import { fieldOf, keyCountsOf, parseInfo } from '../parsers/info.js';
 import { ReplyError } from '../resp/reply-reader.js';
 import { untilReplicasListed } from '../deploy/up/listed-replicas.js';
 import type { Progress } from '../deploy/up/manager.js';
-import { slotsIn } from '../parsers/plan.js';
+import { slotsIn } from '../slots/role-plan.js';
 import { addressedLineOf, type Dispute, describeDispute, isHandshakeWith, mergeViews } from '../parsers/topology.js';
 import type { Shard } from './create-plan.js';
 import { NodeDown, Refusal } from './errors.js';

@@ -6,7 +6,7 @@
  * for their keys. A node keeps its importing mark until it has no key in the slot.
  */
 import { fieldOf } from '../parsers/info.js';
-import { countSlots, formatRanges, rangesOf, SLOT_COUNT } from '../parsers/plan.js';
+import { countSlots, formatRanges, rangesOf, SLOT_COUNT } from '../slots/role-plan.js';
 import { planOpenSlots, type OpenSlot as Planned, type PrimaryState } from './open-slots-plan.js';
 import { NodeDown, Refusal } from './errors.js';
 import { markImporting, openSlots } from './marks.js';

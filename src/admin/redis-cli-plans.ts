@@ -2,7 +2,7 @@
  * The slots that `redis-cli --cluster reshard` and `rebalance` move. Scripts and tutorials depend on the resulting
  * ranges, so these plans take a node's lowest slots and round in single precision, unlike those of rebalance-plan.ts.
  */
-import { SLOT_COUNT } from '../parsers/plan.js';
+import { SLOT_COUNT } from '../slots/role-plan.js';
 import { distribute, type SlotOwner, type Transfer } from './rebalance-plan.js';
 
 const { fround } = Math;

@@ -1,6 +1,6 @@
 /** The round of `remove-node`. */
 import { keyCountsOf } from '../parsers/info.js';
-import { SLOT_COUNT } from '../parsers/plan.js';
+import { SLOT_COUNT } from '../slots/role-plan.js';
 import { nameOf } from '../parsers/topology.js';
 import { decideRemoval, type RemovalVerdict } from './decisions.js';
 import { NodeDown, Refusal } from './errors.js';

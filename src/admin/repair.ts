@@ -7,7 +7,7 @@
  */
 import { ReplyError } from '../resp/reply-reader.js';
 import { arrayOf } from '../client/reply-decoder.js';
-import { countSlots, SLOT_COUNT, slotsIn } from '../parsers/plan.js';
+import { countSlots, SLOT_COUNT, slotsIn } from '../slots/role-plan.js';
 import { UserError } from '../system/user-error.js';
 import { isReplica, primariesOf, send, setSlots, spreadChanges, viewOf } from './operations.js';
 import { candidatesOf, chooseOwner, isOpen, type Repair, type SlotState } from './repair-plan.js';

@@ -1,6 +1,6 @@
 /** Moves slots between the primaries of a running cluster. The slots stay available to clients throughout. */
 import { fieldOf } from '../parsers/info.js';
-import { formatRanges, rangesOf, SLOT_COUNT, slotsIn } from '../parsers/plan.js';
+import { formatRanges, rangesOf, SLOT_COUNT, slotsIn } from '../slots/role-plan.js';
 import type { View } from '../parsers/topology.js';
 import { firstFew, UserError } from '../system/user-error.js';
 import { chooseProtocol, moveAtomically, type Protocol } from './atomic-move.js';

@@ -1,5 +1,5 @@
 /** The rounds of the operations that only move slots: `rebalance`, and the move of given slots. */
-import { slotsIn } from '../parsers/plan.js';
+import { slotsIn } from '../slots/role-plan.js';
 import type { Progress } from '../deploy/up/manager.js';
 import { NodeDown, Refusal } from './errors.js';
 import { openSlots } from './marks.js';

@@ -20,7 +20,7 @@ import type { Argument } from '../client/batch.js';
 import type { ClientHost } from '../client/client-host.js';
 import { CLOSED } from '../client/connection.js';
 import { isTransient } from '../client/errors.js';
-import { slotsIn } from '../parsers/plan.js';
+import { slotsIn } from '../slots/role-plan.js';
 import { shellQuote } from '../system/shell-quote.js';
 import { counted, UserError } from '../system/user-error.js';
 import { haveSameContent } from './conflicts.js';

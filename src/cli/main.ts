@@ -3,7 +3,7 @@ import { SEXTET_VERSION } from '../base/version.js';
 import { saveCodeCache } from '../server/bundle/api.js';
 import { runningDeployments } from '../deploy/running/deployments.js';
 import { ORIGIN_VARIABLE } from '../deploy/running/launched.js';
-import { clientArguments } from './client.js';
+import { clientArguments } from './redis-cli.js';
 import { isClientShim } from '../redis-cli/program.js';
 import { currentShell, program } from './up/shell-command.js';
 import { findSubcommand, parseCommandLine } from './command-line.js';

@@ -9,7 +9,7 @@
  */
 import { type Address, formatAddress } from './address.js';
 import { type NodeLine, parseClusterNodes } from './cluster-nodes.js';
-import { rangesOf, SLOT_COUNT, type SlotRange, slotsIn } from './plan.js';
+import { rangesOf, SLOT_COUNT, type SlotRange, slotsIn } from '../slots/role-plan.js';
 
 /** The parsed CLUSTER NODES output of one node. `viewer` is the id of that node. */
 export interface View {

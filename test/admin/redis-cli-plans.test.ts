@@ -1,8 +1,8 @@
-/** The plans of `sextet cli --cluster`. test/conformance/cluster-cli compares random ones with redis-cli's. */
+/** The plans of `sextet cli --cluster`. test/conformance/shim-cluster compares random ones with redis-cli's. */
 import { expect, test } from 'vitest';
 import { affinityCost, planShards, separateReplicas } from '../../src/admin/create-plan.js';
 import { balancesOf, planBalances, planReshard } from '../../src/admin/redis-cli-plans.js';
-import { divideSlots, formatRanges, rangesOf, slotsIn } from '../../src/parsers/plan.js';
+import { divideSlots, formatRanges, rangesOf, slotsIn } from '../../src/slots/role-plan.js';
 
 const nodesOn = (hosts: string) => [...hosts].map((host, index) => ({ host, index }));
 const THREE = divideSlots(3).map((range) => ({ slots: slotsIn([range]) }));

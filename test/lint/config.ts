@@ -62,7 +62,7 @@ export const PRODUCTS: ReadonlyMap<string, Layer> = new Map([
   ['explore',   product(`${SERVER} system deploy terminal embed`)],
   ['learn',     product(`${SERVER} sim system client deploy admin terminal`)],
   ['package',   product('base server embed explore')],
-  ['cli',       product(`base parsers faults proxy sim server ${ALL_BELOW_CLI}`)],
+  ['cli',       product(`base slots parsers faults proxy sim server ${ALL_BELOW_CLI}`)],
 ]);
 
 /** A row may name only rows above it, so that no two directories depend on each other. */

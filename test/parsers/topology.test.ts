@@ -1,6 +1,6 @@
 /** Tests parsing and merging CLUSTER NODES output in the format of Redis 7.0.15. */
 import { expect, test } from 'vitest';
-import { formatRanges } from '../../src/parsers/plan.js';
+import { formatRanges } from '../../src/slots/role-plan.js';
 import {
   describeDispute,
   describeUnservedSlots,

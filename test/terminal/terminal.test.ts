@@ -1,6 +1,6 @@
 /** Tests tables, colors and progress output on a TTY and in a pipe. */
 import { expect, test } from 'vitest';
-import { clusterTable } from '../../src/cli/up/cluster-table.js';
+import { clusterTable } from '../../src/cli/status/cluster-table.js';
 import { Terminal, shouldUseColor } from '../../src/terminal/terminal.js';
 import { parseView } from '../../src/parsers/topology.js';
 import { FakeStream } from './fake-stream.js';

@@ -9,7 +9,7 @@ import { isShardWaiting } from '../../parsers/durability.js';
 import { counted } from '../../system/user-error.js';
 import { formatAddress, isLoopback } from '../../parsers/address.js';
 import { field } from '../../parsers/info.js';
-import { PRIMARIES_FOR_FAILOVER, SLOT_COUNT } from '../../parsers/plan.js';
+import { PRIMARIES_FOR_FAILOVER, SLOT_COUNT } from '../../slots/role-plan.js';
 import { describeDispute, type Difference, type Dispute } from '../../parsers/topology.js';
 import {
   type Finding,

@@ -5,7 +5,7 @@
 import { formatAddress } from '../../parsers/address.js';
 import type { NodeLine } from '../../parsers/cluster-nodes.js';
 import { count, field, keyCountsOf } from '../../parsers/info.js';
-import { formatRanges, rangesOf, slotsIn } from '../../parsers/plan.js';
+import { formatRanges, rangesOf, slotsIn } from '../../slots/role-plan.js';
 import { uncoveredSlots } from '../../parsers/topology.js';
 import { selfOf, type ServerReport } from './server-report.js';
 import {

@@ -18,7 +18,7 @@ import type { KeySaver } from '../../copy/saved-keys.js';
 import { addressOf, ask } from '../../copy/simulation/side.js';
 import { Driver, ToolProcess } from '../../copy/simulation/tool-process.js';
 import type { Endpoint } from '../../client/access.js';
-import { formatRanges, rangesOf } from '../../parsers/plan.js';
+import { formatRanges, rangesOf } from '../../slots/role-plan.js';
 import { UserError } from '../../system/user-error.js';
 import type { Operator } from '../changes.js';
 import { withSurvey } from '../survey.js';

@@ -9,7 +9,7 @@ import { primariesOf } from '../../admin/operations.js';
 import { exclusively, type Operator } from '../../admin/operator.js';
 import { isReachable, type LocalTarget, type ReachableNode, type Survey } from '../../admin/survey.js';
 import type { Endpoint } from '../../client/access.js';
-import { SLOT_COUNT } from '../../parsers/plan.js';
+import { SLOT_COUNT } from '../../slots/role-plan.js';
 import type { Member } from '../../deploy/directory/cluster-directory.js';
 import { firstFew, UserError } from '../../system/user-error.js';
 import { currentShell, formatCommand } from '../up/shell-command.js';

@@ -4,7 +4,7 @@ import { fieldOf } from '../../parsers/info.js';
 import { findLike } from '../../embed/like.js';
 import type { Operator } from '../../admin/operator.js';
 import { isReachable, type Survey, type Target, withSurvey } from '../../admin/survey.js';
-import { formatRanges, rangesOf } from '../../parsers/plan.js';
+import { formatRanges, rangesOf } from '../../slots/role-plan.js';
 import { counted, UserError } from '../../system/user-error.js';
 import { catchStopSignals } from '../../terminal/stop-request.js';
 import { refusePartitioned } from '../fault/in-force.js';

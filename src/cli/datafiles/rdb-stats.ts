@@ -3,7 +3,7 @@
  *
  * Memory usage is bounded regardless of the number of keys: prefixes beyond MAX_PREFIXES share one entry.
  */
-import { SLOT_COUNT } from '../../parsers/plan.js';
+import { SLOT_COUNT } from '../../slots/role-plan.js';
 import type { RdbKey } from '../../datafiles/rdb-file.js';
 import type { Cell, Terminal } from '../../terminal/terminal.js';
 

@@ -8,7 +8,7 @@ import { diagnoseSentinels } from '../../admin/doctor/sentinels.js';
 import { hasFlag, inspectSentinels, isSentinel, listedAddressOf } from '../../deploy/running/sentinel-views.js';
 import { reachableAddressOf, type SentinelReport } from '../../deploy/running/sentinel-views.js';
 import { sentinelsOf } from '../../deploy/up/sentinels.js';
-import type { Status } from '../up/status-report.js';
+import type { Status } from '../status/status-report.js';
 import { printable } from '../../terminal/key-text.js';
 import type { Cell, Terminal } from '../../terminal/terminal.js';
 

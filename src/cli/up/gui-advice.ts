@@ -2,7 +2,7 @@
 import { join } from 'node:path';
 import type { ClusterDirectory } from '../../deploy/directory/cluster-directory.js';
 import { LOCALHOST } from '../../deploy/ports.js';
-import type { Status } from './status-report.js';
+import type { Status } from '../status/status-report.js';
 
 interface Access {
   readonly passwordFile: string | null;

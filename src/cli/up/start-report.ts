@@ -1,13 +1,13 @@
 /** Prints the nodes that `sextet up` has started, and how to connect to them. */
 import { formatAddress } from '../../parsers/address.js';
 import { LOCALHOST } from '../../deploy/ports.js';
-import { PRIMARIES_FOR_FAILOVER } from '../../parsers/plan.js';
+import { PRIMARIES_FOR_FAILOVER } from '../../slots/role-plan.js';
 import { PRIMARY_NAME, sentinelsOf } from '../../deploy/up/sentinels.js';
 import type { RunningCluster } from '../../deploy/up/cluster.js';
 import { counted, firstFew } from '../../system/user-error.js';
 import { serviceIn } from '../../terminal/like-option.js';
 import type { Terminal } from '../../terminal/terminal.js';
-import { clusterTable } from './cluster-table.js';
+import { clusterTable } from '../status/cluster-table.js';
 import { connectionExamples } from './connection-examples.js';
 
 export function printCluster(

@@ -46,7 +46,7 @@ import { type Job, jobOf, labelled, labelOf, settingsOf } from '../deployment/jo
 import { deploymentsOf, located, noDeploymentArgs, selectionOf } from '../deployment/selection.js';
 import { applyProxyOptions, stopLocalProxy } from '../proxy/local.js';
 import { mentionStrays } from '../servers.js';
-import { printLocalStatus } from '../status.js';
+import { printLocalStatus } from '../status/status.js';
 import type { Terminal } from '../../terminal/terminal.js';
 import { completeChange } from '../../deploy/directory/pending-change.js';
 import { printCluster } from './start-report.js';

@@ -7,7 +7,7 @@ import { commonSlots } from '../../gossip/durable/record.js';
 import { ReplyError } from '../../resp/reply-parser.js';
 import { syncTree } from '../../system/durable-files.js';
 import type { Connection } from '../../client/connection.js';
-import type { SlotRange } from '../../parsers/plan.js';
+import type { SlotRange } from '../../slots/role-plan.js';
 import { openRunning } from '../running/discovery.js';
 import { monitoredPrimaryOf, serversOf } from '../up/sentinels.js';
 import { withFile } from '../../system/user-error.js';

@@ -5,7 +5,7 @@ import { mayDropTail } from '../../persistence/aof/damage.js';
 import { accessOf, fingerprintOf, type LastRun, readLastRun, stampOf, tailOf } from '../../server/start/last-run.js';
 import { AofFile, kindOfFile, sizeOf } from '../../datafiles/aof-file.js';
 import { isMissing } from '../../system/durable-files.js';
-import type { SlotRange } from '../../parsers/plan.js';
+import type { SlotRange } from '../../slots/role-plan.js';
 import { RdbFile } from '../../datafiles/rdb-file.js';
 import { withFile } from '../../system/user-error.js';
 import type { Copy, DumpContent, NodeFacts } from './decide.js';

@@ -8,7 +8,7 @@
 import type { ServerCommand } from '../spawn.js';
 import { parseClusterNodes } from '../../parsers/cluster-nodes.js';
 import { commonSlots } from '../../gossip/durable/record.js';
-import { countSlots, type SlotRange } from '../../parsers/plan.js';
+import { countSlots, type SlotRange } from '../../slots/role-plan.js';
 import { ChildNodes } from '../running/child-nodes.js';
 import type { ClusterDescription, ClusterDirectory, Member } from '../directory/cluster-directory.js';
 import { StartupError, sendSignal, whenReady } from '../up/launch.js';

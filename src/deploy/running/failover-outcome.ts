@@ -8,7 +8,7 @@
 import type { NodeLine } from '../../parsers/cluster-nodes.js';
 import { Connection, type Login } from '../../client/connection.js';
 import type { Member } from '../directory/cluster-directory.js';
-import { formatRanges } from '../../parsers/plan.js';
+import { formatRanges } from '../../slots/role-plan.js';
 import { parseView, type View } from '../../parsers/topology.js';
 import { until } from '../../system/wait.js';
 import { addressOfMember } from '../directory/moved-nodes.js';

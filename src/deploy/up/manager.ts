@@ -25,7 +25,7 @@ import type { Tls } from '../../client/tls.js';
 import { untilReplicasListed } from './listed-replicas.js';
 import { describeGap, type Gap, gapsOf, membershipOf, replacedNodes } from './membership.js';
 import { BUS_OFFSET, busPortOf, LOCALHOST } from '../ports.js';
-import { formatRanges } from '../../parsers/plan.js';
+import { formatRanges } from '../../slots/role-plan.js';
 import {
   describeDispute,
   describeUnservedSlots,

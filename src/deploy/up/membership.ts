@@ -7,7 +7,7 @@
 import { formatAddress } from '../../parsers/address.js';
 import type { NodeLine } from '../../parsers/cluster-nodes.js';
 import { commonSlots } from '../../gossip/durable/record.js';
-import { countSlots, formatRanges, rangesOf, type SlotRange, slotsIn } from '../../parsers/plan.js';
+import { countSlots, formatRanges, rangesOf, type SlotRange, slotsIn } from '../../slots/role-plan.js';
 import { mergeViews, uncoveredSlots, type View } from '../../parsers/topology.js';
 import { LOCALHOST } from '../ports.js';
 

@@ -13,7 +13,7 @@
 import { primaryCountOf, type Shape } from '../spec.js';
 import type { NodeLine } from '../../parsers/cluster-nodes.js';
 import { commonSlots } from '../../gossip/durable/record.js';
-import { countSlots, divideSlots, plannedPrimaryOf, SLOT_COUNT, type SlotRange } from '../../parsers/plan.js';
+import { countSlots, divideSlots, plannedPrimaryOf, SLOT_COUNT, type SlotRange } from '../../slots/role-plan.js';
 import { mergeViews, uncoveredSlots, type View } from '../../parsers/topology.js';
 import { counted } from '../../system/user-error.js';
 import { replacedNodes } from './membership.js';

@@ -9,7 +9,7 @@ import { fieldOf, type Fields, parseInfo } from '../../parsers/info.js';
 import { unlistedReplicasIn } from '../../parsers/listed-replicas.js';
 import { realInterval, realMonotonicMs } from '../../server/real-timers.js';
 import { REAL_HOST, type Transport, type TransportEvents } from '../../client/client-host.js';
-import { formatRanges } from '../../parsers/plan.js';
+import { formatRanges } from '../../slots/role-plan.js';
 import { parseView, type View } from '../../parsers/topology.js';
 import { pause, within } from '../../system/wait.js';
 import type { SlotRange } from '../../slots/slot-set.js';

@@ -13,7 +13,7 @@ import { FAILURE_SETTINGS } from '../../admin/doctor/diagnose.js';
 import { isFailing } from '../../admin/doctor/finding.js';
 import { clockOf, emptyReport, settingsOf, shardExplanationIn, viewOf } from '../../admin/doctor/inspect.js';
 import type { ServerReport } from '../../admin/doctor/server-report.js';
-import { SLOT_COUNT } from '../../parsers/plan.js';
+import { SLOT_COUNT } from '../../slots/role-plan.js';
 import { connect, type Endpoint, REPLY_TIMEOUT_MS } from '../../client/access.js';
 import type { Connection } from '../../client/connection.js';
 import { NoReply, withoutArguments } from '../../client/errors.js';

@@ -3,7 +3,7 @@ import type { LiveHeadline, LiveReport } from '../playback/live-report.js';
 import { stateOf } from '../../admin/survey.js';
 import { diagnose, FAILURE_RULES } from '../../admin/doctor/diagnose.js';
 import { type Finding, some } from '../../admin/doctor/finding.js';
-import { SLOT_COUNT } from '../../parsers/plan.js';
+import { SLOT_COUNT } from '../../slots/role-plan.js';
 import { counted } from '../../system/user-error.js';
 import { electionIn, reasonIn } from './explained.js';
 import type { Move, SlotTracker } from './slot-tracker.js';

@@ -5,7 +5,7 @@
  * after it, neither does. A slot therefore stays with its owner until such a state has been seen twice, and for as long
  * as it is marked MIGRATING.
  */
-import { rangesOf, SLOT_COUNT, type SlotRange } from '../../parsers/plan.js';
+import { rangesOf, SLOT_COUNT, type SlotRange } from '../../slots/role-plan.js';
 import type { Observation, ObservedNode } from './surveyor.js';
 
 /** The migration of slots from one node to another. The nodes are given by their names, which outlast them. */

@@ -3,7 +3,7 @@ import type { NodeLine } from '../../parsers/cluster-nodes.js';
 import { count, field } from '../../parsers/info.js';
 import type { NodeSnapshot, OpenSlots } from '../playback/types.js';
 import { isFailing } from '../../admin/doctor/finding.js';
-import { countSlots, SLOT_COUNT, type SlotRange } from '../../parsers/plan.js';
+import { countSlots, SLOT_COUNT, type SlotRange } from '../../slots/role-plan.js';
 import type { View } from '../../parsers/topology.js';
 import { counted } from '../../system/user-error.js';
 import { electionIn, reasonIn } from './explained.js';

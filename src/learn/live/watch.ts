@@ -26,7 +26,7 @@ import type {
 import { moveSlots, type Operator, promote } from '../../admin/changes.js';
 import { withSurvey } from '../../admin/survey.js';
 import type { Endpoint } from '../../client/access.js';
-import { slotsIn } from '../../parsers/plan.js';
+import { slotsIn } from '../../slots/role-plan.js';
 import { UserError } from '../../system/user-error.js';
 import { pause } from '../../system/wait.js';
 import { answerOf } from './answer.js';

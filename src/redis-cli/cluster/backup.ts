@@ -1,6 +1,6 @@
 /**
- * `--cluster backup`: an RDB file for each primary, and nodes.json. Unlike `sextet backup`, it also saves a cluster that
- * fails the check, because people take a backup before a repair, and it writes into a directory that is in use.
+ * `--cluster backup`: an RDB file for each primary, and nodes.json. Unlike `sextet backup`, it also saves a cluster
+ * that fails the check, because people take a backup before a repair, and it writes into a directory that is in use.
  */
 import { rmSync } from 'node:fs';
 import { primariesOf, viewOf } from '../../admin/operations.js';
@@ -12,7 +12,7 @@ import { PsyncRefused, ReplicaLink } from '../../copy/replica-link.js';
 import { isDirectory, renameDurably, writeChunks, writeFiles } from '../../system/durable-files.js';
 import { Connection } from '../../client/connection.js';
 import type { Deployment } from '../../client/deployment.js';
-import { countSlots } from '../../parsers/plan.js';
+import { countSlots } from '../../slots/role-plan.js';
 import { UserError, withFile } from '../../system/user-error.js';
 import { countProblems } from './check.js';
 import { type Cluster, type Context, Refusal } from './context.js';

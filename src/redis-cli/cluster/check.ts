@@ -3,7 +3,7 @@ import { primariesOf, replicasOf, send, viewOf } from '../../admin/operations.js
 import { findBrokenSlots } from '../../admin/repair.js';
 import { candidatesOf } from '../../admin/repair-plan.js';
 import type { ReachableNode } from '../../admin/survey.js';
-import { countSlots, formatRanges, SLOT_COUNT, type SlotRange, slotsIn } from '../../parsers/plan.js';
+import { countSlots, formatRanges, SLOT_COUNT, type SlotRange, slotsIn } from '../../slots/role-plan.js';
 import type { Cluster, Context } from './context.js';
 
 export function bracketed(ranges: readonly SlotRange[]): string {

@@ -3,7 +3,7 @@ import { findBrokenSlots, planRepairs, runRepairs, type SlotRepair } from '../..
 import { isOpen } from '../../admin/repair-plan.js';
 import { DEFAULT_MIGRATE } from '../../admin/slot-keys.js';
 import { type Survey, withSurvey } from '../../admin/survey.js';
-import { rangesOf } from '../../parsers/plan.js';
+import { rangesOf } from '../../slots/role-plan.js';
 import { bracketed, printCheck, printInfo } from './check.js';
 import { type Cluster, type Context, nameOf, Refusal } from './context.js';
 import { migrateOptionsOf } from './options.js';

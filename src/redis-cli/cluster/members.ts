@@ -11,7 +11,7 @@ import { copyLibraries, librariesOf } from '../../admin/definitions.js';
 import { contentOf, createCluster, leaveCluster, meet, requireSameDurability } from '../../admin/membership.js';
 import { primariesOf, replicasOf, send, spreadChanges, viewOf } from '../../admin/operations.js';
 import type { ReachableNode } from '../../admin/survey.js';
-import { PRIMARIES_FOR_FAILOVER } from '../../parsers/plan.js';
+import { PRIMARIES_FOR_FAILOVER } from '../../slots/role-plan.js';
 import { describeDispute, mergeViews } from '../../parsers/topology.js';
 import { describeNode, printCheck } from './check.js';
 import { type Cluster, type Context, nameOf, Refusal } from './context.js';

@@ -4,7 +4,7 @@ import type { Transfer } from '../../admin/rebalance-plan.js';
 import { balancesOf, planBalances, planReshard } from '../../admin/redis-cli-plans.js';
 import { ownersOf, type Primary, type ReshardControl, runTransfers } from '../../admin/reshard.js';
 import type { ReachableNode } from '../../admin/survey.js';
-import { SLOT_COUNT } from '../../parsers/plan.js';
+import { SLOT_COUNT } from '../../slots/role-plan.js';
 import { catchStopSignals } from '../../terminal/stop-request.js';
 import { describeNode, printCheck } from './check.js';
 import { type Cluster, type Context, Refusal } from './context.js';

@@ -1,6 +1,6 @@
 /** The truth table of what `sextet up` does to the membership of a cluster that has been formed. */
 import { expect, test } from 'vitest';
-import { formatRanges } from '../../../src/parsers/plan.js';
+import { formatRanges } from '../../../src/slots/role-plan.js';
 import { parseView } from '../../../src/parsers/topology.js';
 import { gapsOf, membershipOf, replacedNodes } from '../../../src/deploy/up/membership.js';
 import { remainingSteps } from '../../../src/deploy/up/remaining.js';

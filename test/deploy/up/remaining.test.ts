@@ -4,7 +4,7 @@
  */
 import { describe, expect, test } from 'vitest';
 import { describeRemaining, isDone, type Remaining, remainingSteps } from '../../../src/deploy/up/remaining.js';
-import { formatRanges } from '../../../src/parsers/plan.js';
+import { formatRanges } from '../../../src/slots/role-plan.js';
 import { parseView, type View } from '../../../src/parsers/topology.js';
 
 const SIX = { nodes: 6, replicas: 1 };

@@ -1,4 +1,4 @@
-/** `--cluster import`, `backup` and a failed reshard. test/conformance/cluster-cli compares them with redis-cli. */
+/** `--cluster import`, `backup` and a failed reshard. test/conformance/shim-cluster compares them with redis-cli. */
 import { execFile } from 'node:child_process';
 import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';

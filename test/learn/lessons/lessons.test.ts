@@ -169,7 +169,7 @@ const CLAIMS: Readonly<Record<string, (driver: LessonDriver) => void>> = {
     expect(['7001', '7004', '7007'].map((name) => driver.node(name).primary)).toEqual(Array(3).fill(promoted.name));
   },
 
-  // test/e2e/backlog-lesson.test.ts gets the same counts from Redis.
+  // test/e2e/learn/backlog-lesson.test.ts gets the same counts from Redis.
   backlog(driver) {
     const ends = [...[0, 1, 3, 4].map((scene) => driver.seen(scene).at(-1)), driver.picture];
     expect(ends.map((picture) => ({ ...nodeIn(picture, '7001').syncs, keys: nodeIn(picture, '7004').keys }))).toEqual([

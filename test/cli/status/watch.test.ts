@@ -1,7 +1,7 @@
 /** Tests the lines that `status --watch` writes to a pipe. */
 import { expect, test } from 'vitest';
-import { changedLines } from '../../../src/cli/up/watch.js';
-import type { Status } from '../../../src/cli/up/status-report.js';
+import { changedLines } from '../../../src/cli/status/watch.js';
+import type { Status } from '../../../src/cli/status/status-report.js';
 import { parseView } from '../../../src/parsers/topology.js';
 
 const [A, B] = ['a', 'b'].map((letter) => letter.repeat(40)) as [string, string];

@@ -1,7 +1,7 @@
 /**
  * Runs the unit integration/redis-cli of Redis 7.0's suite with the shim as the client, against the real server.
  *
- *   node test/conformance/cli/official.mjs
+ *   node test/conformance/shim/official.mjs
  */
 import { execFileSync } from 'node:child_process';
 import { renameSync } from 'node:fs';

@@ -2,7 +2,7 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { primaryCountOf } from '../../src/deploy/spec.js';
-import { countSlots, formatRanges, divideSlots, plannedPrimaryOf, SLOT_COUNT } from '../../src/parsers/plan.js';
+import { countSlots, formatRanges, divideSlots, plannedPrimaryOf, SLOT_COUNT } from '../../src/slots/role-plan.js';
 
 test.each<[number, string]>([
   [1, '0-16383'],

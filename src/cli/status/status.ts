@@ -3,21 +3,21 @@
  * whether they agree on the topology. The exit code is 0 if the deployment is healthy.
  */
 import { join } from 'node:path';
-import { formatAddress } from '../parsers/address.js';
-import { FILES } from '../embed/dev/directory.js';
-import { type Target, withSurvey } from '../admin/survey.js';
-import { ClusterDirectory } from '../deploy/directory/cluster-directory.js';
-import { inspectionEntryOf } from '../admin/entry.js';
-import { Interrupted } from '../client/errors.js';
-import { listeningPortsOf, withoutBusPorts } from '../deploy/running/listeners.js';
-import { orphansOf } from '../deploy/running/orphans.js';
-import { isPaused } from '../system/processes.js';
-import { UserError } from '../system/user-error.js';
-import { until } from '../system/wait.js';
-import { asOwn, atMostOneAddress, targetOf } from './admin/target.js';
-import { localAccessOf, withGuiAdvice } from './up/gui-advice.js';
-import { restStatusOf } from './up/local-rest.js';
-import { currentShell, formatCommand } from './up/shell-command.js';
+import { formatAddress } from '../../parsers/address.js';
+import { FILES } from '../../embed/dev/directory.js';
+import { type Target, withSurvey } from '../../admin/survey.js';
+import { ClusterDirectory } from '../../deploy/directory/cluster-directory.js';
+import { inspectionEntryOf } from '../../admin/entry.js';
+import { Interrupted } from '../../client/errors.js';
+import { listeningPortsOf, withoutBusPorts } from '../../deploy/running/listeners.js';
+import { orphansOf } from '../../deploy/running/orphans.js';
+import { isPaused } from '../../system/processes.js';
+import { UserError } from '../../system/user-error.js';
+import { until } from '../../system/wait.js';
+import { asOwn, atMostOneAddress, targetOf } from '../admin/target.js';
+import { localAccessOf, withGuiAdvice } from '../up/gui-advice.js';
+import { restStatusOf } from '../up/local-rest.js';
+import { currentShell, formatCommand } from '../up/shell-command.js';
 import {
   type Status,
   statusJson,
@@ -27,12 +27,12 @@ import {
   withFaults,
   withNodeChanges,
   withProxy,
-} from './up/status-report.js';
-import { watch } from './up/watch.js';
-import { NO_COLOR_OPTION } from '../terminal/common-options.js';
-import { driftOf } from './deployment/drift.js';
-import { type Deployment, deploymentsOf, selectionOf } from './deployment/selection.js';
-import { namedServer, SERVER_OPTIONS, type Server, type ServerOptions } from '../terminal/endpoints.js';
+} from './status-report.js';
+import { watch } from './watch.js';
+import { NO_COLOR_OPTION } from '../../terminal/common-options.js';
+import { driftOf } from '../deployment/drift.js';
+import { type Deployment, deploymentsOf, selectionOf } from '../deployment/selection.js';
+import { namedServer, SERVER_OPTIONS, type Server, type ServerOptions } from '../../terminal/endpoints.js';
 import {
   describeRemoved,
   developmentOf,
@@ -43,13 +43,13 @@ import {
   localTarget,
   mentionDevelopment,
   mentionStrays,
-} from './servers.js';
-import { localProxyOf } from './proxy/local.js';
-import { withSentinelStatus } from './sentinel/status.js';
-import { flagOption, type ParsedOptions, type Subcommand } from '../terminal/subcommand.js';
-import type { Terminal } from '../terminal/terminal.js';
-import type { Location } from '../client/deployment.js';
-import { faultsOfTarget, healCommandOf } from './fault/in-force.js';
+} from '../servers.js';
+import { localProxyOf } from '../proxy/local.js';
+import { withSentinelStatus } from '../sentinel/status.js';
+import { flagOption, type ParsedOptions, type Subcommand } from '../../terminal/subcommand.js';
+import type { Terminal } from '../../terminal/terminal.js';
+import type { Location } from '../../client/deployment.js';
+import { faultsOfTarget, healCommandOf } from '../fault/in-force.js';
 
 const OPTIONS = {
   watch: flagOption('--watch', 'keep running and show each change'),

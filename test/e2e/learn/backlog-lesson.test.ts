@@ -1,9 +1,9 @@
 /** Runs the commands of the lesson "Offsets and the backlog" on Redis, and checks what its scenes say. */
 import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
-import { BACKLOG } from '../../src/learn/lessons/backlog.js';
-import { startServer, stopAll } from '../support/launcher.mjs';
-import { installedRedis, needProgram } from '../support/programs.mjs';
+import { BACKLOG } from '../../../src/learn/lessons/backlog.js';
+import { startServer, stopAll } from '../../support/launcher.mjs';
+import { installedRedis, needProgram } from '../../support/programs.mjs';
 
 const start = (config, dir) => startServer({ command: [installedRedis(), '{conf}'], config, dir });
 afterAll(stopAll);

@@ -1,13 +1,13 @@
 /** The result of `sextet status`, and its text and JSON forms. */
 import { stateOf, type Survey } from '../../admin/survey.js';
-import { SLOT_COUNT } from '../../parsers/plan.js';
+import { SLOT_COUNT } from '../../slots/role-plan.js';
 import { LOCALHOST } from '../../deploy/ports.js';
 import { firstFew, orNull } from '../../system/user-error.js';
 import type { LocalProxy } from '../proxy/local.js';
 import { type SentinelRow, sentinelTable } from '../sentinel/status.js';
 import type { Terminal } from '../../terminal/terminal.js';
 import { clusterTable, isLocalNode, nameOf, type NodeRow } from './cluster-table.js';
-import { describeRest, type RestStatus } from './local-rest.js';
+import { describeRest, type RestStatus } from '../up/local-rest.js';
 import { describeInForce, describeUnapplied, type Drift } from '../deployment/drift.js';
 import { formatAddress } from '../../parsers/address.js';
 import type { ClusterDirectory } from '../../deploy/directory/cluster-directory.js';

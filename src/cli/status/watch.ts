@@ -5,7 +5,7 @@
  *    pipe       prints a timestamped line for each change
  *    --json     prints a JSON object for each change
  */
-import { formatRanges } from '../../parsers/plan.js';
+import { formatRanges } from '../../slots/role-plan.js';
 import { pause } from '../../system/wait.js';
 import { nameOf, type NodeRow } from './cluster-table.js';
 import { headlineOf, type Status } from './status-report.js';

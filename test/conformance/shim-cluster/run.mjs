@@ -2,7 +2,7 @@
  * Compares `sextet cli --cluster` with the real redis-cli: lines, questions, exit codes and the resulting cluster.
  * Needs the addresses 127.0.0.2 to 127.0.0.4.
  *
- *   node --import tsx test/conformance/cluster-cli/run.mjs [--only SCENARIO,...] [--nodes ours|real]
+ *   node --import tsx test/conformance/shim-cluster/run.mjs [--only SCENARIO,...] [--nodes ours|real]
  *     [--profile redis-7.0|valkey-9|redis-8] [--cases N] [--seed S]
  */
 import { exitWithUsageError, parseCommandLine } from '../../../scripts/command-line.mjs';

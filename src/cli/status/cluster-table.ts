@@ -4,7 +4,7 @@
  */
 import { formatAddress } from '../../parsers/address.js';
 import type { SurveyedNode } from '../../admin/survey.js';
-import { formatRanges } from '../../parsers/plan.js';
+import { formatRanges } from '../../slots/role-plan.js';
 import { LOCALHOST } from '../../deploy/ports.js';
 import { formatBytes } from '../../terminal/byte-size.js';
 import type { Cell, Terminal } from '../../terminal/terminal.js';

@@ -6,7 +6,7 @@
  *                                    node-2   5461-10922   ◀── node-5
  *                                    node-3   10923-16383  ◀── node-6
  */
-import { bitmapOf, divideSlots, formatRanges, rangesIn, SLOT_COUNT, type SlotRange } from '../slots/slot-set.js';
+import { bitmapOf, divideSlots, formatRanges, rangesIn, SLOT_COUNT, type SlotRange } from './slot-set.js';
 
 export { divideSlots, formatRanges, SLOT_COUNT, type SlotRange };
 

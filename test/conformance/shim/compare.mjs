@@ -2,7 +2,7 @@
  * Runs command lines with a real client and with the shim, against the client's own server. Compares the bytes sent,
  * stdout and the exit code. Also checks that the shim knows each option in the real client's help.
  *
- *   node test/conformance/cli/compare.mjs [--client real|valkey|redis8] [--cases 500] [--seed 1]
+ *   node test/conformance/shim/compare.mjs [--client real|valkey|redis8] [--cases 500] [--seed 1]
  */
 import { execFile, execFileSync } from 'node:child_process';
 import { once } from 'node:events';
