@@ -11,7 +11,8 @@ import { join, posix } from 'node:path';
 const BUDGET = 24;
 const costOf = (test) => (/^test\/(e2e|sim|learn)\//.test(test) ? 4 : 1);
 
-const MANUAL_TESTS = /^test\/(lint\/(?!style|module-boundary|state-owners).*|e2e\/readme|embed\/docs)\.test\.ts$/;
+const MANUAL_TESTS =
+  /^test\/(lint\/(?!style|module-boundary|state-owners|release).*|e2e\/readme|embed\/docs)\.test\.ts$/;
 /** These check that the files which the manual names exist. */
 const PATH_TESTS = ['test/lint/docs.test.ts', 'test/lint/differences.test.ts'];
 
@@ -34,6 +35,8 @@ const RELATIVE_IMPORT = /(?:from|import|import\(|require\() ?'(\.[^']+)'/g;
 const TYPE_IMPORT = /^(?:import|export) type [^;]+;/gm;
 
 const isTest = (path) => /^test\/(?!(conformance|integration|release)\/).*\.test\.ts$/.test(path);
+/** Without SEXTET_BROWSER, these files skip nearly all their tests. */
+const needsBrowser = (path) => path.startsWith('test/e2e/learn/lab/') && !process.env.SEXTET_BROWSER;
 
 /** Maps each file to the files that depend on it directly. Readers of data files are found for changed ones only. */
 function dependentsOf(files, changed, read) {
@@ -61,7 +64,8 @@ function dependentsOf(files, changed, read) {
 /** Tests build the paths of their data files at run time, so this looks for the file's name or its directory's. */
 function mentions(text, path) {
   const { name, dir } = posix.parse(path);
-  return text.includes(`${name}'`) || text.includes(`${name}.`) || text.includes(`${posix.basename(dir)}/`);
+  const namesDirectory = dir !== 'test' && text.includes(`${posix.basename(dir)}/`);
+  return text.includes(`${name}'`) || text.includes(`${name}.`) || namesDirectory;
 }
 
 /** Breadth-first search: the number of steps from the nearest changed file to each file that depends on one. */
@@ -73,6 +77,7 @@ function distancesFrom(changed, dependents) {
   return distances;
 }
 
+const nameOf = (path) => posix.basename(path).split(/[.-]/)[0];
 const wordsOf = (path) => path.replace(/^\w+\/|\..*$/g, '').split(/[/-]/);
 
 /**
@@ -88,16 +93,19 @@ export function affectedTests({ files, changed, deleted }, root) {
   // Most tests reach a command through the whole node, at equal distances. A shared word in the path is a better hint.
   const changedWords = new Set(changed.flatMap(wordsOf));
   const sharedWords = (test) => wordsOf(test).filter((word) => changedWords.has(word)).length;
-  const rank = (test) => distances.get(test) - 3 * sharedWords(test);
+  // The best hint is the same name, as for the tests of a subcommand, which reach it only through `dist/`.
+  const changedNames = new Set(changed.map(nameOf));
+  const rank = (test) => distances.get(test) - 3 * sharedWords(test) - (changedNames.has(nameOf(test)) ? 6 : 0);
   // A test of the manual starts a node to try an example, but only the tables that it imports itself are its inputs.
   const isAffected = (path) => isTest(path) && (!MANUAL_TESTS.test(path) || distances.get(path) <= 1);
   const affected = [...distances.keys()].filter(isAffected).sort((a, b) => rank(a) - rank(b) || a.localeCompare(b));
 
-  const selected = affected.filter((test) => distances.get(test) === 0);
+  // The changed tests always run. So do the manual's, which are quick, and take nothing from the budget of the others.
+  const selected = affected.filter((test) => distances.get(test) === 0 || MANUAL_TESTS.test(test));
   const deferred = [];
-  let cost = selected.reduce((sum, test) => sum + costOf(test), 0);
-  for (const test of affected.filter((path) => distances.get(path) > 0)) {
-    const fits = cost + costOf(test) <= BUDGET;
+  let cost = selected.reduce((sum, test) => sum + (MANUAL_TESTS.test(test) ? 0 : costOf(test)), 0);
+  for (const test of affected.filter((path) => !selected.includes(path))) {
+    const fits = !needsBrowser(test) && cost + costOf(test) <= BUDGET;
     (fits ? selected : deferred).push(test);
     if (fits) cost += costOf(test);
   }

@@ -9,7 +9,7 @@
  */
 import { spawn, spawnSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
-import { join } from 'node:path';
+import { join, normalize } from 'node:path';
 import { howToBuild, mayWrite } from '../bin/run-bundle.js';
 import { AREAS, areasOf } from '../test/areas.mjs';
 import { affectedTests } from './affected-tests.mjs';
@@ -72,11 +72,22 @@ async function lint(paths, ...flags) {
   return run('biome', 'check', '--error-on-warnings', '--no-errors-on-unmatched', ...flags, ...paths);
 }
 
-/** The user's patterns run by themselves: `-t` would filter the layer tests, and a typo must not pass unnoticed. */
+/** The user's patterns run by themselves, because `-t` would filter the layer tests too. */
 async function runTests(filters, arePatterns) {
-  if (!arePatterns) return run('vitest', 'run', ...LAYER_TESTS, ...filters);
-  const [layers, others] = await Promise.all([run('vitest', 'run', ...LAYER_TESTS), run('vitest', 'run', ...filters)]);
-  return { ...others, ok: layers.ok && others.ok };
+  const runs = arePatterns ? [LAYER_TESTS, filters] : [[...LAYER_TESTS, ...filters]];
+  const results = await Promise.all(runs.map((args) => run('vitest', 'run', ...args)));
+  const counts = results.map(({ output }) => /^ +Tests +(.*?)(?: \(\d+\))?$/m.exec(output)?.[1] ?? 'none run');
+  return { ok: results.every(({ ok }) => ok), counts: counts.join(', then ') };
+}
+
+/** Vitest would answer a mistyped pattern with the whole configuration of each project. */
+function checkPatterns(patterns, files) {
+  const firstOption = patterns.findIndex((pattern) => pattern.startsWith('-'));
+  const tests = files.filter((path) => path.endsWith('.test.ts')).map((path) => join(ROOT, path).toLowerCase());
+  for (const pattern of firstOption < 0 ? patterns : patterns.slice(0, firstOption)) {
+    const part = normalize(pattern.replace(/:\d+$/, '')).toLowerCase();
+    if (!tests.some((path) => path.includes(part))) exitWith(`no test file has "${pattern}" in its path.`);
+  }
 }
 
 /** Returns the path filters for vitest, and a sentence about the tests that they leave out. */
@@ -108,6 +119,7 @@ if (!existsSync(toolPath('vitest'))) exitWith(`the development tools are not ins
 if (!mayWrite(ROOT)) exitWith(`cannot write to ${ROOT}, where the tools keep their caches. Check a writable copy.`);
 
 const change = findChange();
+if (change) checkPatterns(patterns, change.files);
 if (values.fix) await lint(lintPaths(change), '--write');
 const { filters, note } = selectTests(patterns, change, values.all);
 const others = filters.filter((filter) => !LAYER_TESTS.includes(filter));
@@ -123,7 +135,8 @@ const [types, style, tests] = await Promise.all([
 
 for (const { ok, output } of [types, style]) if (!ok) console.log(output.trimEnd());
 const verdict = ({ ok }) => (ok ? 'ok' : 'FAILED');
-const testCount = /^ +Tests +(.*?)(?: \(\d+\))?$/m.exec(tests.output)?.[1] ?? 'none run';
-console.log(`check: types ${verdict(types)}, lint ${verdict(style)}, tests ${verdict(tests)} (${testCount}). ${note}`);
+console.log(
+  `check: types ${verdict(types)}, lint ${verdict(style)}, tests ${verdict(tests)} (${tests.counts}). ${note}`,
+);
 console.log(describeAreas(change));
 process.exitCode = types.ok && style.ok && tests.ok ? 0 : 1;

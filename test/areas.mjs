@@ -131,7 +131,7 @@ export const AREAS = {
   learn: area({
     about: 'the lab, the exercises and the course project',
     minutes: 0,
-    sources: 'src/learn/ src/cli/learn/ project/',
+    sources: 'src/learn/ src/cli/learn/ project/ docs/learn/',
     parts: 'browser project python-lint vitest-rest-slow',
     e2e: 'learn/',
   }),

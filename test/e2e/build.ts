@@ -16,5 +16,5 @@ export function setup({ vitest }: TestProject): void {
   build('build.mjs');
   // In CI, `npm ci` has built the lab, and another build would empty dist/lab while other parts copy it.
   if (process.env.CI) return;
-  if (vitest.state.getPaths().some((path) => /\/e2e\/(lab\/|cli\/lab)/.test(path))) build('build-lab.mjs');
+  if (vitest.state.getPaths().some((path) => path.includes('/e2e/learn/lab'))) build('build-lab.mjs');
 }

@@ -113,6 +113,13 @@ test('the layer table in ARCHITECTURE.md matches the import rules', () => {
   expect(documented).toEqual(enforced);
 });
 
+test('the table of features in ARCHITECTURE.md names only paths that exist', () => {
+  const [, section] = read('docs/internals/ARCHITECTURE.md').split(/^## (?:Features by layer|The components)/m);
+  const paths = captures(section, /`(?:src\/)?([\w-]+\/[\w./-]*)`/g);
+  expect(paths.length).toBeGreaterThan(40);
+  expect(paths.filter((path) => !existsSync(new URL(`src/${path}`, ROOT)))).toEqual([]);
+});
+
 test('ARCHITECTURE.md lists the products in the order of their imports', () => {
   const listed = captures(read('docs/internals/ARCHITECTURE.md'), /^\| \[([\w-]+)\]\(.*\/README\.md\) /gm);
   expect(listed).toEqual([...PRODUCTS.keys()]);

@@ -46,7 +46,9 @@ function eachNode(check: (node: SyntaxNode, parent: SyntaxNode, file: SourceFile
 }
 
 export const knownLayer: Rule = eachFile(({ path }) =>
-  LAYERS.has(layerOf(path)) ? [] : [{ path, line: 1, message: 'this directory has no row in test/lint/config.ts' }],
+  LAYERS.has(layerOf(path))
+    ? []
+    : [{ path, line: 1, message: 'a new directory: follow its recipe in CONTRIBUTING.md' }],
 );
 
 export const importsPointDown: Rule = eachFile((file) =>

@@ -259,6 +259,13 @@ describe('affectedTests()', () => {
     expect(affectedTests(change, directoryWith(files)).selected).toEqual([docs]);
   });
 
+  test("selects a subcommand's own test before others that share a word of its path", () => {
+    const many = Array.from({ length: 50 }, (_, i) => [`test/cli/${i}.test.ts`, "import '../../src/cli/main.js';"]);
+    const own = 'test/e2e/deploy/status.test.ts';
+    const files = { 'src/cli/main.ts': "import './status.js';", 'src/cli/status.ts': '', [own]: '' };
+    expect(affectedBy('src/cli/status.ts', { ...files, ...Object.fromEntries(many) }).selected[0]).toBe(own);
+  });
+
   test('defers the least directly affected tests when the selection exceeds the budget', () => {
     const many = Array.from({ length: 50 }, (_, i) => [`test/${i}.test.ts`, PROJECT['test/direct.test.ts']]);
     const { selected, deferred } = affectedBy('src/a.ts', { ...PROJECT, ...Object.fromEntries(many) });

@@ -1,6 +1,6 @@
 /**
  * The `--tls` option of the runners. Servers use TLS for the cluster bus, replication and MIGRATE. They also accept
- * plain clients, so the same checks apply. `test/e2e/tls` covers TLS clients.
+ * plain clients, so the same checks apply. `test/e2e/deploy/tls.test.ts` covers TLS clients.
  *
  *   port          plain clients                   tls-port    a second port, which nodes announce to each other
  *   port + 10000  the bus, where redis-cli expects it (by default it would follow tls-port)

@@ -1,4 +1,4 @@
-/** Runs `sextet cli` as scripts run redis-cli. test/conformance/shim-cluster compares it with the real one. */
+/** Runs `sextet cli` as scripts run redis-cli. test/conformance/shim compares it with the real one. */
 import { execFile } from 'node:child_process';
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import type { AddressInfo } from 'node:net';
