@@ -6,4 +6,4 @@
 
 export const REDIS_VERSION = '7.0.15';
 /** `npm run release:prepare` copies this from package.json, which a pure layer cannot read. */
-export const SEXTET_VERSION = '0.9.0';
+export const SEXTET_VERSION = '0.10.0';
