@@ -237,6 +237,13 @@ describe('lua-enable-deprecated-api', () => {
   });
 });
 
+test('the fields of a thrown table are read without its metatable', () => {
+  const client = new TestNode().connect();
+  const script = "error(setmetatable({err = 'ERR x'}, {__index = function(_, key) redis.call('incr', key) end}))";
+  expect(client.run('EVAL', script, '0')).toMatch(/^-ERR x /);
+  expect(client.run('DBSIZE')).toBe(':0\r\n');
+});
+
 test('a script with a shebang but without allow-oom is rejected when memory usage exceeds maxmemory', () => {
   const client = new TestNode('maxmemory 1').connect();
   expect(client.run('EVAL', "#!lua\nreturn redis.call('set', 'a', 1)", '0')).toBe(

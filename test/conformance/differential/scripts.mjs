@@ -63,8 +63,6 @@ function mutated(script, random) {
   if (random.below(30) > 0 || /^(while|repeat)/m.test(script)) return script;
   const from = script.indexOf('\n') + 1;
   const at = from + random.below(script.length - from);
-  // `0x` without digits is a known difference (docs/reference/DIFFERENCES.md).
-  if (script.endsWith('0x', at)) return script;
   return (
     script.slice(0, at) +
     random.pick(['', '', '(', ')', "'", ' end ', '=', '\\', '\0', ']]']) +
