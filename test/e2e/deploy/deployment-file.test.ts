@@ -6,6 +6,7 @@ import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, onTestFinished, test } from 'vitest';
+import { reservePorts } from '../../conformance/up/workspace.mjs';
 import { freePort } from '../../support/ports.mjs';
 import { CLI_PATH, ENVIRONMENT, isWindows, RunningProcess } from '../cli/cli-runner.js';
 
@@ -87,9 +88,10 @@ test('a key that is removed from the file loses its effect, and the data stays',
 }, 60_000);
 
 test("a cluster bus makes way for another deployment's port, and the cluster survives a change of that", async () => {
-  write('[shards]\nnodes = 2\nport = 0\nproxy-port = 0\ntls = true\n');
+  // The bus moves to the next range of 100 ports, where `--port 0` of another test must not be.
+  const port = await reservePorts(2);
+  write(`[shards]\nnodes = 2\nport = ${port}\nproxy-port = 0\ntls = true\n`);
   ok('up --detach');
-  const [{ port }] = JSON.parse(ok('status --json')).nodes;
   ok('cli -c set a 1');
   ok('down');
   write(`[shards]\nnodes = 2\nport = ${port}\n${server('cache', `port = ${port + 10_000}`)}`);

@@ -2,6 +2,7 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
+import { reservePorts } from '../../conformance/up/workspace.mjs';
 import { freePort } from '../../support/ports.mjs';
 import { CLI_PATH, isWindows, RunningProcess } from '../cli/cli-runner.js';
 import { Project } from './project.js';
@@ -153,11 +154,10 @@ test('a deployment leaves a service with a fixed shape before its nodes change',
   expect(project.status()).toMatchObject({ state: 'ok', nodes: [{ keys: 1 }] });
 });
 
-test('a stopped server keeps its port when it gets a replica', () => {
-  const project = new Project();
+test('a stopped server keeps its port when it gets a replica', async () => {
+  const [project, port] = [new Project(), await reservePorts()];
   project.write(server(''));
-  project.ok('up --detach --port 0');
-  const [{ port }] = project.status().nodes;
+  project.ok(`up --detach --port ${port}`);
   project.ok('down');
   project.write(server('replicas = 1'));
   project.ok('up --detach');
