@@ -144,7 +144,7 @@ describe('the PARTS table of test suites', () => {
     expect(unplaced.map(({ name }) => name)).toEqual([]);
   });
 
-  test('has each part in an area, and each slow end-to-end file', () => {
+  test('has each part in an area, and each file that only a release runs', () => {
     const inAreas = partsOfAreas(Object.keys(AREAS)).map(({ name }) => name);
     const others = PARTS.filter(({ name }) => !inAreas.includes(name));
     expect(others.map(({ name }) => name)).toEqual([
@@ -155,8 +155,8 @@ describe('the PARTS table of test suites', () => {
       'vitest-samples',
     ]);
 
-    const files = RELEASE_ONLY.flatMap((path) => path.match(/(?<=^test\/e2e\/)\S+/) ?? []);
-    const starts = Object.values(AREAS).flatMap(({ e2e }) => e2e);
+    const files = RELEASE_ONLY.map((path) => path.slice('test/'.length));
+    const starts = Object.values(AREAS).flatMap(({ slow, e2e }) => [...slow, ...e2e.map((start) => `e2e/${start}`)]);
     expect(files.filter((file) => !starts.some((start) => file.startsWith(start)))).toEqual([]);
     expect(starts.filter((start) => !files.some((file) => file.startsWith(start)))).toEqual([]);
   });
