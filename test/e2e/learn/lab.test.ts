@@ -163,7 +163,7 @@ test.skipIf(browserPath === undefined)(
       await page.getByRole('button', { name: new RegExp(`^Node ${second}: primary`) }).click();
       await page.getByRole('button', { name: 'Kill', exact: true }).click();
       await page.getByRole('button', { name: new RegExp(`^Node ${second}: unreachable`) }).waitFor();
-      expect(received).toEqual([expect.stringContaining(`Stop ${second} with SHUTDOWN NOSAVE?`)]);
+      expect(received).toEqual([`Kill the process of ${second}? Unsaved data will be lost.`]);
       expect(await lab.end()).toBe(EXIT_CODE_AFTER_SIGINT);
     } finally {
       await browser.close();
