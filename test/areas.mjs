@@ -66,7 +66,7 @@ export const AREAS = {
     sources: `src/gossip/ src/slots/ src/node/cluster/ src/node/durable/ src/node/migration/
       src/commands/cluster/ src/sim/ src/cli/sim/`,
     parts: 'cluster official-runtest-cluster linearizability found-seeds hunt official-cluster-mode soak mutations-sim',
-    slow: 'sim/ node/durable/',
+    slow: 'sim/ node/cluster/ node/durable/',
     e2e: 'deploy/durability',
   }),
   sentinel: area({
