@@ -26,7 +26,7 @@ export const CLUSTER_MUTATIONS = [
   ['wait-counts-stale-acks',     'replication/primary.ts',                'replica.ackedOffset >= offset',                     'true', 62],
   ['same-history-after-rise',    'replication/history.ts',                'this.id = this.generateId();\n  }\n\n  /** Adopts', '}\n\n  /** Adopts', 1649],
   ['empty-primary-empties',      'gossip/failover/rescue.ts',             "if (keysHeld === 0)",                            "if (keysHeld >= 0)", 45],
-  ['empty-heir-empties',         'gossip/failover/rescue.ts',             '!isSuccessorWithoutData(input)',               'true', 'empty-heir'],
+  ['empty-successor-empties',    'gossip/failover/rescue.ts',             '!isSuccessorWithoutData(input)',               'true', 'empty-heir'],
   ['deleted-keys-return',        'gossip/failover/rescue.ts',             'input.emptiedEpoch > input.dataEpoch',           'false', 'rightly-empty'],
   ['always-is-not-synced',       'node/persistence/aof/append-log.ts',    'monotonicMs();\n    try {',                       'monotonicMs();\n    if (since < 0) try {', 130],
   ['everysec-is-never',          'node/persistence/aof/append-log.ts',    'this.seconds > this.syncedAt',                   'false', 1100],
