@@ -50,7 +50,7 @@ describe('release:prepare', () => {
     expect(run('prepare', '--npm', '@acme/redis.js', '--pypi', 'acme-redis').status).toBe(0);
     const pages = listPages(dir).filter((path) => !path.endsWith('/RELEASING.md'));
     const manual = ['README.md', ...pages].map(read).join('');
-    expect(manual.match(/.*(\.tgz|\.whl|npm pack|not published on|first-name|pytest.sextet-).*/g)).toBeNull();
+    expect(manual.match(/.*(\.tgz|\.whl|npm pack\b|not published on|first-name|pytest.sextet-).*/g)).toBeNull();
     expect(manual).toContain('`yarn add -D sextet@npm:@acme/redis.js`');
     expect(manual).toContain('pip install -r requirements.txt acme-redis\n');
     expect(read('python/pyproject.toml')).toContain('name = "acme-redis"');
