@@ -43,6 +43,26 @@ export async function freePort() {
   throw new Error(`No free port between ${FIRST_PORT} and ${FIRST_PORT + PORT_COUNT - 1}`);
 }
 
+const BLOCK_SIZE = 20;
+
+/**
+ * Reserves consecutive ports until this process ends, and returns the first. They lie between the ranges of `--port 0`,
+ * because another `up` would take those while the nodes are stopped. `ranges` repeats the block every 100 ports.
+ */
+export async function reservePorts(ranges = 1) {
+  for (;;) {
+    const first = randomInt(200, 228 - ranges) * 100 + randomInt(1, 100 / BLOCK_SIZE) * BLOCK_SIZE;
+    const blocks = await Promise.all(Array.from({ length: ranges }, (_, i) => reserveBlock(first + 100 * i)));
+    if (blocks.every(Boolean)) return first;
+  }
+}
+
+/** @param {number} first */
+async function reserveBlock(first) {
+  const ports = Array.from({ length: BLOCK_SIZE }, (_, i) => [first + i, first + i + BUS_PORT_OFFSET]).flat();
+  return (await reserve(first + BLOCK_SIZE - 1)) && (await Promise.all(ports.map(isPortFree))).every(Boolean);
+}
+
 /**
  * @param {number} port
  * @returns {Promise<boolean>}

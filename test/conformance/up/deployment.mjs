@@ -9,9 +9,9 @@ import { cpSync, existsSync, readFileSync, renameSync, rmSync, writeFileSync } f
 import { join } from 'node:path';
 import { expect, expectMatch, expectSame } from '../../support/checks.mjs';
 import { Client } from '../../support/client.mjs';
+import { reservePorts } from '../../support/ports.mjs';
 import { until } from '../../support/until.mjs';
 import { run } from '../cluster/nodes.mjs';
-import { reservePorts } from './workspace.mjs';
 
 const KEYS_PER_ROUND = 60;
 const PASSWORD = 'secret';

@@ -12,11 +12,12 @@ import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { seeded } from '../../golden/seeded.mjs';
 import { Checks, expect } from '../../support/checks.mjs';
+import { reservePorts } from '../../support/ports.mjs';
 import { Deployment } from './deployment.mjs';
 import { compareWithRedis, ORACLE_SHAPES } from './oracle/rounds.mjs';
 import { randomProgress, STARTS } from './starts.mjs';
 import { STORIES } from './stories.mjs';
-import { reservePorts, withWorkspace } from './workspace.mjs';
+import { withWorkspace } from './workspace.mjs';
 
 const ROOT = join(import.meta.dirname, '../../..');
 const SHAPES = {

@@ -5,7 +5,7 @@
 import { createServer } from 'node:net';
 import { expect, test } from 'vitest';
 import { ClusterDirectory } from '../../../src/deploy/directory/cluster-directory.js';
-import { reservePorts } from '../../conformance/up/workspace.mjs';
+import { reservePorts } from '../../support/ports.mjs';
 import { some } from '../../support/tries.js';
 import { CliRunner } from '../cli/cli-runner.js';
 

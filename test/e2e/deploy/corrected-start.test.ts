@@ -8,8 +8,8 @@ import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { provideCertificates } from '../../../src/deploy/tls/local.js';
-import { reservePorts } from '../../conformance/up/workspace.mjs';
 import { seeded } from '../../golden/seeded.mjs';
+import { reservePorts } from '../../support/ports.mjs';
 import { LONG } from '../../support/tries.js';
 import { CLI_PATH, CliRunner, ENVIRONMENT, RunningProcess } from '../cli/cli-runner.js';
 

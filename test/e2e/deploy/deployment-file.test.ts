@@ -6,8 +6,7 @@ import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, onTestFinished, test } from 'vitest';
-import { reservePorts } from '../../conformance/up/workspace.mjs';
-import { freePort } from '../../support/ports.mjs';
+import { freePort, reservePorts } from '../../support/ports.mjs';
 import { CLI_PATH, ENVIRONMENT, isWindows, RunningProcess } from '../cli/cli-runner.js';
 
 let cwd = '';

@@ -2,8 +2,7 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { reservePorts } from '../../conformance/up/workspace.mjs';
-import { freePort } from '../../support/ports.mjs';
+import { freePort, reservePorts } from '../../support/ports.mjs';
 import { CLI_PATH, isWindows, RunningProcess } from '../cli/cli-runner.js';
 import { Project } from './project.js';
 

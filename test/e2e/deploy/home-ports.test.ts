@@ -4,8 +4,8 @@ import { cpSync, existsSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { expect, test } from 'vitest';
 import { ClusterDirectory } from '../../../src/deploy/directory/cluster-directory.js';
-import { reservePorts } from '../../conformance/up/workspace.mjs';
 import { callOnce } from '../../support/client.mjs';
+import { reservePorts } from '../../support/ports.mjs';
 import { CliRunner, type RunResult } from '../cli/cli-runner.js';
 
 const cli = new CliRunner();

@@ -4,9 +4,9 @@ import { join } from 'node:path';
 import { expect } from '../../../support/checks.mjs';
 import { Client, callOnce } from '../../../support/client.mjs';
 import { startServer } from '../../../support/launcher.mjs';
+import { reservePorts } from '../../../support/ports.mjs';
 import { until } from '../../../support/until.mjs';
 import { run } from '../../cluster/nodes.mjs';
-import { reservePorts } from '../workspace.mjs';
 
 const BUSY = /loading:1|master_link_status:down|(aof_rewrite|rdb_bgsave)_(in_progress|scheduled):1/;
 
