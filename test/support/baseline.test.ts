@@ -157,7 +157,10 @@ describe('list files', () => {
     ]);
     writeList(path, counts, ['head']);
     expect(readList(path)).toEqual(counts);
-    expect(readList(join(dir, 'none.txt'))).toEqual(new Map());
+  });
+
+  test('readList() rejects a missing file', () => {
+    expect(() => readList(join(dir, 'none.txt'))).toThrow(/ENOENT.*none\.txt/);
   });
 
   test('readReasons() rejects an entry without a reason', () => {

@@ -8,7 +8,7 @@
  *
  * `--update` adds names to a baseline and never removes one. A commit that removes a name says why.
  */
-import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { readFileSync, renameSync, writeFileSync } from 'node:fs';
 
 const SEPARATOR = ' :: ';
 
@@ -49,9 +49,9 @@ export function unitOf(key) {
   return key.slice(0, key.indexOf(SEPARATOR));
 }
 
+/** A missing file is an error, because an empty baseline requires nothing. Create a new one as an empty file. */
 export function readList(path) {
   const counts = new Map();
-  if (!existsSync(path)) return counts;
   for (const line of readFileSync(path, 'utf8').split('\n')) {
     if (line === '' || line.startsWith('#')) continue;
     const [, name, times] = /^(.*?)(?: ×(\d+))?$/.exec(line);
