@@ -12,7 +12,9 @@ import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { seeded } from '../../golden/seeded.mjs';
 import { Checks, expect } from '../../support/checks.mjs';
+import { killAll } from '../../support/launcher.mjs';
 import { reservePorts } from '../../support/ports.mjs';
+import { endOn } from '../../support/suites.mjs';
 import { Deployment } from './deployment.mjs';
 import { compareWithRedis, ORACLE_SHAPES } from './oracle/rounds.mjs';
 import { randomProgress, STARTS } from './starts.mjs';
@@ -89,10 +91,16 @@ async function randomRound(it, random) {
   await it.up();
 }
 
+/** Their nodes are detached, so a signal for this process does not reach them. */
+const deployments = new Set();
+
 function withDeployment(shape, act) {
   return withWorkspace(options.verbose, async (parent, log) => {
     const it = new Deployment(options.program, join(parent, 'data'), shape, log);
-    await act(it).finally(() => it.destroy());
+    deployments.add(it);
+    await act(it)
+      .finally(() => it.destroy())
+      .finally(() => deployments.delete(it));
   });
 }
 
@@ -132,6 +140,10 @@ function chosenCases() {
 expect(options.oracle || !options.actions, '--actions needs --oracle');
 if (options.macos) process.env.NODE_OPTIONS = `--require "${join(ROOT, 'test/platforms/like-macos.cjs')}"`;
 const [checks, cases] = [new Checks(), chosenCases()];
+endOn(['SIGINT', 'SIGTERM'], () => {
+  cases.length = 0;
+  return Promise.allSettled([killAll(), ...[...deployments].map((it) => it.destroy())]);
+});
 const work = async () => {
   while (cases.length > 0) await checks.check(...cases.shift());
 };
