@@ -5,7 +5,7 @@
  * `parts` selects rows of `parts.mjs` by name or prefix, and a runner's directory counts among the sources. `slow`
  * and `e2e` select files of `release-only.txt` by the start of their path, below `test/` and `test/e2e/`. The other
  * Vitest files are left to `npm run check`. `units` are those of `official-spawned`, for an area that does not need all
- * of it. `minutes` is the approximate duration on two idle cores.
+ * of it. `minutes` is the duration on two 2 GHz cores, estimated from the times that a release prints for its parts.
  */
 import { selectParts } from '../scripts/part-runner.mjs';
 import { PARTS } from './parts.mjs';
@@ -20,7 +20,7 @@ const area = ({ about, minutes, ...lists }) => ({
 export const AREAS = {
   commands: area({
     about: 'commands, scripts and the keyspace, under Redis 7.0',
-    minutes: 20,
+    minutes: 12,
     sources: `src/base/ src/resp/ src/keyspace/ src/commands/ src/scripting/ src/node/scripting/
       src/node/blocking/ src/node/pubsub/ src/node/memory`,
     parts: 'official-external diff compaction limits allocations packages vitest-long',
@@ -29,13 +29,13 @@ export const AREAS = {
   }),
   profiles: area({
     about: 'the profiles of Valkey 9 and Redis 8, and ElastiCache',
-    minutes: 60,
+    minutes: 35,
     sources: 'src/base/profile src/base/services/ src/commands/profile src/node/service/ src/node/config/profile',
     parts: 'profile formats cluster-modern managed mutations-profiles',
   }),
   server: area({
     about: 'the process, connections, configuration and TLS',
-    minutes: 35,
+    minutes: 15,
     sources: 'src/server/ src/node/ src/acl/ bin/sextet-server',
     parts: 'official-spawned matched-lines containers official-tls harness-recovery metrics',
     slow: 'node/config/',
@@ -43,7 +43,7 @@ export const AREAS = {
   }),
   persistence: area({
     about: 'RDB and AOF files',
-    minutes: 15,
+    minutes: 4,
     sources: 'src/persistence/ src/node/persistence/ src/datafiles/ src/cli/datafiles/',
     parts: 'rdb aof formats',
     slow: 'node/persistence/',
@@ -52,7 +52,7 @@ export const AREAS = {
   }),
   replication: area({
     about: 'primaries and replicas',
-    minutes: 20,
+    minutes: 7,
     sources: 'src/replication/ src/node/replication/',
     parts: 'replication formats',
     e2e: 'learn/backlog-lesson',
@@ -62,7 +62,7 @@ export const AREAS = {
   }),
   cluster: area({
     about: 'the cluster protocol and `durability quorum`',
-    minutes: 55,
+    minutes: 45,
     sources: `src/gossip/ src/slots/ src/node/cluster/ src/node/durable/ src/node/migration/
       src/commands/cluster/ src/sim/ src/cli/sim/`,
     parts: 'cluster official-runtest-cluster linearizability found-seeds hunt official-cluster-mode soak mutations-sim',
@@ -71,7 +71,7 @@ export const AREAS = {
   }),
   sentinel: area({
     about: 'Sentinel',
-    minutes: 10,
+    minutes: 3,
     sources: `src/sentinel/ src/node/sentinel/ src/server/sentinel/ src/embed/sentinel/ src/cli/sentinel/
       src/sim/sentinel/`,
     parts: 'sentinel official-sentinel',
@@ -79,14 +79,14 @@ export const AREAS = {
   }),
   modules: area({
     about: 'the modules and Search',
-    minutes: 10,
+    minutes: 3,
     sources: 'src/modules/',
     parts: 'modules search',
     slow: 'modules/',
   }),
   proxy: area({
     about: 'the proxy and the REST endpoint',
-    minutes: 5,
+    minutes: 2,
     sources: 'src/proxy/ src/rest/ src/server/proxy/ src/server/rest/ src/cli/proxy/',
     parts: 'proxy upstash',
     e2e: 'proxy deploy/rest',
@@ -101,14 +101,14 @@ export const AREAS = {
   }),
   deploy: area({
     about: '`sextet up` and the other commands of `sextet`',
-    minutes: 30,
+    minutes: 16,
     sources: 'src/deploy/ src/system/ src/terminal/ src/faults/ src/server/faults/ src/cli/',
     parts: 'up',
     e2e: 'cli/ deploy/ faults/',
   }),
   copy: area({
     about: '`sextet copy`, `backup` and `restore`',
-    minutes: 10,
+    minutes: 3,
     sources: 'src/copy/ src/cli/copy/ src/client/',
     parts: 'copy',
     slow: 'copy/',
@@ -116,14 +116,14 @@ export const AREAS = {
   }),
   'redis-cli': area({
     about: "redis-cli, and sextet's own client and shims",
-    minutes: 15,
+    minutes: 8,
     sources: 'src/redis-cli/ src/client/ src/parsers/ src/cli/redis-cli.ts src/cli/shims.ts src/deploy/shims.ts',
     parts: 'cli cluster-cli drop-in tutorials',
     e2e: 'redis-cli/',
   }),
   embed: area({
     about: 'the API for tests and the pytest plugin',
-    minutes: 20,
+    minutes: 10,
     sources: 'src/embed/ src/package/ src/cli/exec/ python/ examples/',
     parts: 'api-calls pytest-plugin python-lint runners patched examples',
     slow: 'embed/',
@@ -131,7 +131,7 @@ export const AREAS = {
   }),
   explore: area({
     about: '`explore()` and `sextet race`',
-    minutes: 15,
+    minutes: 7,
     sources: 'src/explore/ src/embed/relay/ src/embed/check/ src/cli/race/',
     parts: 'explore relay verdicts leaks races check-advice',
     slow: 'explore/',
@@ -139,7 +139,7 @@ export const AREAS = {
   }),
   learn: area({
     about: 'the lab, the exercises and the course project',
-    minutes: 35,
+    minutes: 25,
     sources: 'src/learn/ src/cli/learn/ project/ docs/learn/',
     parts: 'browser project python-lint',
     slow: 'learn/',
@@ -147,7 +147,7 @@ export const AREAS = {
   }),
   package: area({
     about: 'the build, other runtimes and the release',
-    minutes: 25,
+    minutes: 15,
     sources: 'scripts/build scripts/release/ bin/ package.json',
     parts: 'platform release words',
     slow: 'lint/release',
@@ -155,7 +155,7 @@ export const AREAS = {
   }),
   manual: area({
     about: "the manual's examples and the site",
-    minutes: 10,
+    minutes: 4,
     sources: 'docs/ site/ README.md',
     parts: 'guides site',
     e2e: 'readme',
