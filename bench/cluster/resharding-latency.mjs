@@ -1,6 +1,6 @@
 /**
- * Compares the speed of slot migration with Redis: `node bench/cluster/resharding-latency.mjs [--slots 300] [--keys
- * 0]`.
+ * Compares the speed of slot migration with Redis:
+ * `node bench/cluster/resharding-latency.mjs [--slots 300] [--keys 0]`.
  *
  *   redis-cli --cluster reshard   A ──300 slots──▶ B, and back       alternating between sextet and Redis
  *   a PING loop on A, the source                                     measures the latency that clients see

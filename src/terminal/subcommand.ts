@@ -1,7 +1,7 @@
 /**
  * Types and helpers for declaring a `sextet` subcommand with its options and help text. To add a subcommand, export a
- * `Subcommand` from a new file, list it in src/cli/subcommands.ts and describe it in docs/reference/CLI.md. `down.ts` is the
- * smallest example.
+ * `Subcommand` from a new file, list it in src/cli/subcommands.ts and describe it in docs/reference/CLI.md.
+ * src/cli/down.ts is the smallest example.
  */
 import { UsageError } from '../base/user-error.js';
 import type { Terminal } from './terminal.js';

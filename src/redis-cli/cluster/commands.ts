@@ -1,6 +1,6 @@
 /**
  * The commands of `sextet cli --cluster`. This folder has redis-cli's arguments, questions, status lines and exit
- * codes, which scripts depend on. The work is done by admin.
+ * codes, which scripts depend on. The work is done by src/admin.
  */
 import { backup } from './backup.js';
 import { call, setNodeTimeout } from './broadcast.js';
