@@ -15,9 +15,12 @@ interface Target {
 /** Returns false if a replica is still missing from a node's CLUSTER SLOTS. It may leave handshakes in progress. */
 export async function untilReplicasListed(nodes: readonly Target[]): Promise<boolean> {
   const announce = async (): Promise<true | null> => {
-    const announcements = announcementsFor(await viewersOf(nodes));
+    const viewers = await viewersOf(nodes);
+    // An announcement displaces a link, so a node without links may be waiting for the next one.
+    if (announcementsFor(viewers).length === 0) return true;
+    const announcements = announcementsFor(viewers, (from, to) => from === to || to.isLinked);
     for (const [{ connection }, args] of announcements) await connection.ask(...args);
-    return announcements.length === 0 || null;
+    return null;
   };
   const clock = clockOf(nodes[0]?.connection.host);
   return (await until(() => within(POLLING.atMostMs, announce()), { ...POLLING, clock })) !== null;
@@ -26,9 +29,11 @@ export async function untilReplicasListed(nodes: readonly Target[]): Promise<boo
 async function viewersOf(nodes: readonly Target[]) {
   const views = await Promise.all(nodes.map(readView));
   return views.flatMap(({ id, lines, unlistedReplicas, connection }) => {
-    // A peer knows the address that works between the nodes. Behind NAT, this program uses another.
+    // A linked peer knows the address that works between the nodes. Behind NAT, this program uses another.
     const seen = views.find((peer) => peer.id !== id && peer.lines.get(id)?.linked)?.lines.get(id);
-    return seen ? [{ ...seen, primaryId: lines.get(id)?.primaryId ?? null, unlistedReplicas, connection }] : [];
+    const own = lines.get(id);
+    if (!own) return [];
+    return [{ ...(seen ?? own), primaryId: own.primaryId, isLinked: seen !== undefined, unlistedReplicas, connection }];
   });
 }
 
