@@ -29,7 +29,7 @@ export const AREAS = {
   }),
   profiles: area({
     about: 'the profiles of Valkey 9 and Redis 8, and ElastiCache',
-    minutes: 35,
+    minutes: 25,
     sources: 'src/base/profile src/base/services/ src/commands/profile src/node/service/ src/node/config/profile',
     parts: 'profile formats cluster-modern managed mutations-profiles',
   }),
