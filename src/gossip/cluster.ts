@@ -41,7 +41,7 @@ import { acceptLink, onLinkCongested, onLinkDown } from './members/links.js';
 import { adoptLoadedSlots } from './members/loaded-slots.js';
 import { clusterCron } from './members/cron.js';
 import { followWhenPossible } from './members/roles.js';
-import { detectStall } from './members/stall.js';
+import { detectStall, recordTick } from './members/stall.js';
 import type { LinkId, Node, NodeId, SavedCluster } from './node-table.js';
 import { NEVER } from './node-table.js';
 import { executeAdminCommand } from './operator/execute.js';
@@ -234,7 +234,7 @@ export class Cluster {
   private tick(ctx: StepContext): void {
     const { state } = this;
     state.startedAt ??= ctx.now;
-    state.tickedAt = ctx.now;
+    recordTick(state, ctx.now);
     state.tickCount++;
     clusterCron(state, ctx);
     tickImports(state, ctx);

@@ -327,12 +327,12 @@ test.each([
 test('a replica follows its primary into another shard after one second', () => {
   const view = runningView('b2');
   receive(view, 'PING', 'b', following('c', 3));
-  const primaries = [0, 999, 1].map((ms) => {
+  const primaries = [0, 250, 250, 250, 249, 1].map((ms) => {
     view.now += ms;
     view.handle({ kind: 'Tick' });
     return view.state.following.id;
   });
-  expect(primaries).toEqual([ID.b, ID.b, ID.c]);
+  expect(primaries).toEqual([ID.b, ID.b, ID.b, ID.b, ID.b, ID.c]);
 });
 
 test('a primary sets the paused flag only after it has read its final offset', () => {

@@ -34,6 +34,21 @@ import { type Doubt, rejoinDelayMs } from './coverage.js';
 /** A busy machine can stall every second. Within this time, further stalls are logged only at the verbose level. */
 const LOG_INTERVAL_MS = 60_000;
 
+/** A longer gap between ticks means that the process did not run, even if the gap is too short to count as a stall. */
+const MAX_TICK_GAP_MS = 300;
+
+/**
+ * A replica waits for news before it changes its primary (replica-migration.ts, sub-replica.ts). It reads none while it
+ * does not run, so that time is left out of the delays. They cannot end before the waiting packets have been read.
+ */
+export function recordTick(state: ClusterState, now: Millis): void {
+  const gapMs = state.tickedAt === NEVER ? 0 : now - state.tickedAt;
+  state.tickedAt = now;
+  if (gapMs <= MAX_TICK_GAP_MS) return;
+  for (const node of state.table.all()) node.orphanedAt += gapMs; // NEVER stays NEVER
+  state.subReplicaAt += gapMs;
+}
+
 export function isTickOverdue({ tickedAt, options }: Readonly<ClusterState>, now: Millis): boolean {
   return tickedAt !== NEVER && isStall(now - tickedAt, options.nodeTimeoutMs);
 }
@@ -50,7 +65,7 @@ export function hasStalled(state: Readonly<ClusterState>, now: Millis): boolean 
 export function detectStall(state: ClusterState, ctx: StepContext): void {
   if (!isTickOverdue(state, ctx.now)) return;
   const gapMs = ctx.now - state.tickedAt;
-  state.tickedAt = ctx.now;
+  recordTick(state, ctx.now);
   for (const node of state.table.others()) if (node.pingSentAt !== NEVER) node.pingSentAt = ctx.now;
   const voters = state.voters();
   const isAlone = voters.every((node) => node === state.me);
