@@ -1,15 +1,24 @@
 /** `npm run test:long`, with the real queue and a runner whose units only record that they ran. */
 import { spawnSync } from 'node:child_process';
-import { appendFileSync, cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import {
+  appendFileSync,
+  cpSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { deservesSecondRun } from '../conformance/official/unit-queue.mjs';
 import { PROJECT } from './programs.mjs';
 
-const QUEUE = ['unit-queue.mjs', 'baseline.mjs', 'durations.json'];
+const QUEUE = ['unit-queue.mjs', 'baseline.mjs', 'crash-reports.mjs', 'durations.json'];
 const RUNNER = `
-import { appendFileSync, readFileSync } from 'node:fs';
+import { appendFileSync, readFileSync, writeFileSync } from 'node:fs';
 import { setImmediate } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { readList } from './test/conformance/official/baseline.mjs';
@@ -33,7 +42,8 @@ const run = async (unit) => {
     'finds different data': 'Master and slave data digest are different' }[event];
   const failed = why ? [{ name: 'b', why: 'a wrong reply' }, { name: 'a', why }] : [];
   if (event === 'is terminated') await new Promise((resolve) => process.once('SIGTERM', resolve).emit('SIGTERM'));
-  return { unit, passed: passes ? ['a', 'b'] : [], failed,
+  writeFileSync('tmp/server/log.txt', 'the log of ' + name);
+  return { unit, passed: passes ? ['a', 'b'] : [], failed, logs: { dir: 'tmp', output: 'the output of ' + name },
     crashReports: event === 'logs a crash' ? [{ log: 'stdout', text: 'TypeError' }] : [],
     hasCrashed: event === 'crashes', timedOut: event === 'hangs', seconds: 0 };
 };
@@ -63,6 +73,7 @@ function project() {
   ];
   append('test/parts.mjs', `export const PARTS = ${JSON.stringify(parts)};`);
   append('run.mjs', RUNNER);
+  for (const name of ['dump.rdb', 'nodes.conf']) append(`tmp/server/${name}`, 'data');
   append('passing.txt', '1 :: a\n2 :: a\n');
   const run = (events = {}, ...args: string[]) => {
     writeFileSync(join(cwd, 'ran.txt'), '');
@@ -70,7 +81,7 @@ function project() {
     const { status, stdout } = spawnSync(process.execPath, ['scripts/run-parts.mjs', ...args], options);
     return { status, output: `${stdout}`, ran: readFileSync(join(cwd, 'ran.txt'), 'utf8').trim() };
   };
-  return { append, run };
+  return { cwd, append, run };
 }
 
 test('the run continues after a failure, and lists all failures', () => {
@@ -89,6 +100,19 @@ test('a unit that always fails fails the run', () => {
   const { status, output } = project().run({ x1: 'fails' }, 'official-x', '--jobs', '1');
   expect(status).toBe(1);
   expect(output).toMatch(/\nofficial-x: SECOND RUN: failed again after 1 :: a\n.*\n2 passed, 1 failed\n$/s);
+});
+
+test('the logs of each failed run are kept, and the summary says where', () => {
+  const { cwd, run } = project();
+  const { output } = run({ x1: 'fails' }, 'official-x', '--jobs', '1');
+  const kept = readdirSync(join(cwd, 'build/parts/failed-units')).map((name) => `build/parts/failed-units/${name}`);
+  expect(kept).toHaveLength(2);
+  for (const dir of kept) {
+    expect(output).toContain(`logs: ${dir}\n`);
+    expect(readdirSync(join(cwd, dir, 'server'))).toEqual(['log.txt', 'nodes.conf']);
+    const texts = ['server/log.txt', 'output.txt'].map((path) => readFileSync(join(cwd, dir, path), 'utf8'));
+    expect(texts).toEqual(['the log of x1', 'the output of x1']);
+  }
 });
 
 test.each(['crashes', 'logs a crash', 'hangs', 'loses its server', 'finds different data', 'is terminated'])(

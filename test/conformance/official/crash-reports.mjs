@@ -25,14 +25,15 @@ export function crashReportsIn(unit, log, text) {
     .filter((report) => !INTENDED_CRASHES[unit]?.test(report.text));
 }
 
+/** @returns {string[]} the paths of the servers' logs, relative to `dir` */
+export const findLogs = (dir) => readdirSync(dir, { recursive: true }).filter((path) => LOG_NAME.test(basename(path)));
+
 /** Searches every log below `dir`. Call it after the servers have ended, because a shutdown can crash too. */
 export function findCrashReports(unit, dir) {
-  return readdirSync(dir, { recursive: true })
-    .filter((path) => LOG_NAME.test(basename(path)))
-    .flatMap((path) => crashReportsIn(unit, path, readFileSync(join(dir, path), 'latin1')));
+  return findLogs(dir).flatMap((path) => crashReportsIn(unit, path, readFileSync(join(dir, path), 'latin1')));
 }
 
-/** Deletes what the servers have left in `dir`, so that it cannot fail the next unit. */
+/** Deletes what the servers of the previous unit have left in `dir`, so that it cannot fail the next one. */
 export function clearLogs(dir) {
   for (const name of readdirSync(dir)) rmSync(join(dir, name), { recursive: true, force: true, maxRetries: 3 });
 }

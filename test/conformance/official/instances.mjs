@@ -2,7 +2,7 @@
  * Runs Redis' cluster test suite (`./runtest-cluster`), which starts, kills and restarts twenty servers.
  *
  *    node test/conformance/official/instances.mjs [--profile redis-7.0|redis-8] [--unit 02,10]
- *      [--server ours|real|alternate] [--update] [--show] [--keep]
+ *      [--server ours|real|alternate] [--update] [--show]
  *
  * By default it runs the units on the baseline; `--update` runs all. Each unit gets new servers and a time limit,
  * because a failed test aborts the unit and a lost server would fail all later units. The baselines are
@@ -13,7 +13,7 @@ import { existsSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { Missing } from '../../../scripts/apt.mjs';
-import { clearLogs, findCrashReports } from './crash-reports.mjs';
+import { findCrashReports } from './crash-reports.mjs';
 import { endRuns, finish, runGroup } from '../../support/harness.mjs';
 import { countNames, describeProblems, grown, readList, reasonFor, writeList } from './baseline.mjs';
 import {
@@ -37,7 +37,6 @@ const { values: options } = parseArgs({
     ...queueOptions(1),
     update: { type: 'boolean', default: false },
     show: { type: 'boolean', default: false },
-    keep: { type: 'boolean', default: false },
   },
 });
 
@@ -51,8 +50,7 @@ async function runUnit(tests, worker, unit, limitMs) {
   const { text, seconds, timedOut } = await runGroup('tclsh', args, { cwd: workDir, limitMs, hear });
   const tmp = join(workDir, 'tests/cluster/tmp');
   const crashReports = findCrashReports(unit, tmp);
-  if (!options.keep) clearLogs(tmp);
-  return { unit, ...readInstances(text), crashReports, seconds, timedOut };
+  return { unit, ...readInstances(text), crashReports, seconds, timedOut, logs: { dir: tmp, output: text } };
 }
 
 for (const signal of ['SIGINT', 'SIGTERM'])

@@ -126,7 +126,8 @@ async function runFresh(unit, limitMs, workDir, worker, skips) {
     };
     await server.stop();
     const crashReports = [...findCrashReports(unit, dir), ...crashReportsIn(unit, "the server's output", server.log())];
-    return { unit, ...result, ...loss, crashReports };
+    const logs = { dir, output: `${result.logs.output}\nThe server's output:\n${server.log()}` };
+    return { unit, ...result, ...loss, crashReports, logs };
   } finally {
     await server.stop();
   }

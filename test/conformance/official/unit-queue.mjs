@@ -12,15 +12,20 @@
  * Many official tests depend on short timeouts, and fail on a busy machine with the real server too. So when all units
  * have ended, each failed unit runs once more, alone, and only that run counts. A crash, a hang or a difference in
  * data can be a rare fault that a second run would miss, so its unit fails at once.
+ *
+ * A rare failure may not come again, so the logs of each failed run are kept in build/parts/failed-units.
  */
-import { readFileSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { cpSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { basename, join, relative } from 'node:path';
 import { Missing } from '../../../scripts/apt.mjs';
 import { printSummary } from '../../support/checks.mjs';
 import { PORT_RANGES, reserve } from '../../support/ports.mjs';
+import { PROJECT } from '../../support/programs.mjs';
 import { failureOf, findProblems, unitOf } from './baseline.mjs';
+import { findLogs } from './crash-reports.mjs';
 
 const DURATIONS = join(import.meta.dirname, 'durations.json');
+const FAILED_UNITS = join(PROJECT, 'build/parts/failed-units');
 const DEFAULT_SECONDS = 30;
 const PORTS_PER_WORKER = 128;
 /** The harness itself listens on one of the ports below its base port. */
@@ -97,6 +102,16 @@ async function attempt(run, unit, limitMs) {
   }
 }
 
+/** Copies the logs and configuration files below `dir`, and the harness' output. Returns the new directory. */
+function keepLogs(unit, { dir, output }) {
+  mkdirSync(FAILED_UNITS, { recursive: true });
+  const kept = mkdtempSync(join(FAILED_UNITS, `${basename(unit)}-`));
+  const configs = readdirSync(dir, { recursive: true }).filter((path) => path.endsWith('.conf'));
+  for (const path of [...findLogs(dir), ...configs]) cpSync(join(dir, path), join(kept, path));
+  writeFileSync(join(kept, 'output.txt'), output);
+  return relative(PROJECT, kept);
+}
+
 export function deservesSecondRun({ problems, failed, ending = '', hasCrashed, timedOut }) {
   const messages = [ending, ...problems.map(({ key }) => failureOf(failed, key)?.why ?? '')];
   const isFinal = (text) => [LOST_SERVER, ...DIFFERENT_DATA].some((pattern) => pattern.test(text));
@@ -108,7 +123,7 @@ export function deservesSecondRun({ problems, failed, ending = '', hasCrashed, t
  * `firstFailure`, the first problem of the first run.
  *
  * `suite` is the key in durations.json. `prepare(worker)` creates a work directory, and returns the function that runs
- * one unit in it: `(unit, limitMs) => result`.
+ * one unit in it: `(unit, limitMs) => result`. The result's `logs` must stay on disk until the next unit starts.
  */
 export async function runUnits({ suite, units, options, lists, prepare, onResult = () => {} }) {
   // Some units have no test in a mode. A shard that got only such units would fail, because no case ran.
@@ -120,11 +135,13 @@ export async function runUnits({ suite, units, options, lists, prepare, onResult
   if (options.shard !== '1/1') console.error(`shard ${options.shard}: --unit ${selected.join(',')}`);
   const results = new Map(units.map((unit) => [unit, []]));
   const runOnce = async (run, unit) => {
-    const outcome = await attempt(run, unit, Number(options.limit ?? limitSecondsOf(unit, durations)) * 1000);
+    const limitMs = Number(options.limit ?? limitSecondsOf(unit, durations)) * 1000;
+    const { logs, ...outcome } = await attempt(run, unit, limitMs);
     const problems = findProblems(outcome, lists);
     const { passed, seconds } = outcome;
     const first = problems.length > 0 ? `\n    first: ${problems[0].key}` : '';
     console.error(`${unit}: ${passed.length} passed, ${problems.length} failed in ${Math.round(seconds)} s${first}`);
+    if (problems.length > 0 && logs !== undefined) console.error(`    logs: ${keepLogs(unit, logs)}`);
     if (options.time) recordDuration(suite, unit, seconds);
     return { ...outcome, problems, hasCrashed: outcome.hasCrashed || problems.some(({ kind }) => kind === 'crashed') };
   };

@@ -17,7 +17,8 @@ import { runGroup } from '../../support/harness.mjs';
  * With `port` 0, the harness starts its own servers on the worker's ports. `skip` lists test names to skip, and
  * `flags` are extra arguments for the harness.
  * @returns {Promise<{ passed: string[], failed: { name: string, why: string }[], skipped: string[], ignored: string[],
- *   ending: string, seconds: number, timedOut: boolean, crashReports: { log: string, text: string }[] }>}
+ *   ending: string, seconds: number, timedOut: boolean, crashReports: { log: string, text: string }[],
+ *   logs: { dir: string, output: string } }>}
  */
 export async function runUnit({ workDir, unit, port, worker, limitMs, skip, flags = [] }) {
   const args = ['tests/test_helper.tcl', '--single', unit, '--durable', '--dont-clean'];
@@ -26,13 +27,13 @@ export async function runUnit({ workDir, unit, port, worker, limitMs, skip, flag
   args.push('--timeout', String(Math.ceil(limitMs / 1000)), ...flags);
   for (const name of skip) args.push('--skiptest', name);
   const env = { ...process.env, TERM: 'dumb', LC_ALL: 'C.UTF-8' };
+  const tmp = join(workDir, 'tests/tmp');
+  clearLogs(tmp);
   const { text, timedOut, seconds } = await runGroup('tclsh', args, { cwd: workDir, env, limitMs });
   const parsed = readOutput(text);
   if (timedOut) parsed.ending = `stopped after ${Math.round(limitMs / 1000)} s, last test: ${parsed.last}`;
-  const tmp = join(workDir, 'tests/tmp');
   const crashReports = findCrashReports(unit, tmp);
-  clearLogs(tmp);
-  return { ...parsed, seconds, timedOut, crashReports };
+  return { ...parsed, seconds, timedOut, crashReports, logs: { dir: tmp, output: text } };
 }
 
 /** Parses the harness output into lists of test names. A test may print dots before its result. */

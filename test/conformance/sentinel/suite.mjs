@@ -6,18 +6,18 @@
  *
  * Each unit gets new processes, because a failed check would otherwise fail the later units. With `alternate`, the
  * instances with an odd number are Debian's. ../official/unit-queue.mjs has more options.
- * The logs of a failed unit are kept in `build/sentinel/`. Each profile has one baseline for every combination:
- * `passing.txt` here, or `passing-sentinel.txt` in its directory. `alternate` and `--tls` need the default profile.
+ * Each profile has one baseline for every combination: `passing.txt` here, or `passing-sentinel.txt` in its directory.
+ * `alternate` and `--tls` need the default profile.
  *
  * Unit 02 reads the primary's port once. If a stall of more than two seconds causes another failover, it reports "Redis
  * slave 0 is replicating from wrong master", also with Redis alone. Look for a second +switch-master in the logs.
  */
-import { chmodSync, cpSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { chmodSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { basename, join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { Missing } from '../../../scripts/apt.mjs';
-import { PROJECT, serverCommand } from '../../support/programs.mjs';
+import { serverCommand } from '../../support/programs.mjs';
 import { countNames, describeProblems, grown, readList, reasonFor, writeList } from '../official/baseline.mjs';
 import { findCrashReports } from '../official/crash-reports.mjs';
 import { endRuns, finish, runGroup } from '../../support/harness.mjs';
@@ -101,12 +101,7 @@ async function runUnit(workDir, unit, limitMs) {
   const crashReports = findCrashReports(unit, tmp);
   if (failed.length + crashReports.length === 0 && !text.includes('GOOD! No errors.'))
     failed.push({ name: 'outside of a check', why: text.slice(-600) });
-  if (failed.length + crashReports.length > 0) {
-    const kept = join(PROJECT, 'build/sentinel', `${basename(unit)}-${Date.now()}`);
-    cpSync(tmp, kept, { recursive: true });
-    writeFileSync(join(kept, 'output.txt'), text);
-  }
-  return { unit, passed, failed, crashReports, timedOut, seconds };
+  return { unit, passed, failed, crashReports, timedOut, seconds, logs: { dir: tmp, output: text } };
 }
 
 async function main() {
