@@ -26,8 +26,8 @@ export function setCommands(seed, length) {
   const name = () => pick(...NAMES);
   const json = () => (random() < 0.15 ? pick('', 'x', '{"x":1') : `{"x":${pick(...VALUES)}, "y" : ${pick(...VALUES)}}`);
   const bound = () => pick('-', '+', `[${name()}`, `[${name()}`, `(${name()}`, `(${name()}`);
-  const vector = () => {
-    const values = times(dimension + (random() < 0.03), () => (below(2001) - 1000) / 100);
+  const vector = (size = dimension) => {
+    const values = times(size + (random() < 0.03), () => (below(2001) - 1000) / 100);
     return pick(['FP32', blobOf(new Float32Array(values))], ['VALUES', values.length, ...values]);
   };
   const odd = () => maybe(0.08, ...pick(['BIN'], ['M', 5], ['M', 1], ['EF', 50], ['EF', 0], ['EF']));
@@ -44,7 +44,7 @@ export function setCommands(seed, length) {
   const similar = () => [
     ...[
       'VSIM',
-      ...pick(vector(), ['ELE', name()]),
+      ...pick(vector(reduce.length > 0 ? pick(dimension, reduce[1]) : dimension), ['ELE', name()]),
       ...maybe(0.3, 'WITHATTRIBS'),
       ...maybe(0.2, pick('TRUTH', 'NOTHREAD')),
     ],

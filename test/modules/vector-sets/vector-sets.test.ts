@@ -195,6 +195,16 @@ test.each([
   expect([call(...command).message, call('DBSIZE')]).toEqual([expect.stringContaining(error), 1]);
 });
 
+test('VSIM takes a query in the original or in the reduced dimension', () => {
+  const { call } = start();
+  const vectors = { a: [1, 2, 3, 4], b: [4, -3, 2, -1], c: [-1, 0, -5, 2] };
+  for (const [name, vector] of Object.entries(vectors)) call('VADD', 'k', 'REDUCE', 3, 'VALUES', 4, ...vector, name);
+  const nearest = (vector) => call('VSIM', 'k', 'VALUES', vector.length, ...vector, 'COUNT', 1);
+  for (const [name, vector] of Object.entries(vectors))
+    expect([nearest(vector), nearest(call('VEMB', 'k', name))]).toEqual([[name], [name]]);
+  expect(nearest([1, 2]).message).toContain('got 2 but projection expects 4');
+});
+
 test('FILTER accepts a double negation and null before a parenthesis, and ignores a deeply nested field', () => {
   const { call } = start();
   call('VADD', 'k', 'VALUES', 1, 1, 'a', 'SETATTR', `{"x":null,"deep":${'['.repeat(100_000)}`);

@@ -83,9 +83,13 @@ export const vsim: Handler = (request, reply, db) => {
     set.store.read(id, vector);
   } else {
     const dimension = readVector(request, 2, vector);
-    const mismatch = dimension === 0 ? INVALID_VECTOR : checkDimension(set, dimension);
-    if (mismatch !== null) return reply.error(mismatch);
-    vector = set.projection?.apply(vector, setsOf(db).projected) ?? vector;
+    if (dimension === 0) return reply.error(INVALID_VECTOR);
+    // A query in the reduced dimension, such as a reply of VEMB, is already projected.
+    if (dimension !== set.store.dimension || dimension === set.projection?.inputs) {
+      const mismatch = checkDimension(set, dimension);
+      if (mismatch !== null) return reply.error(mismatch);
+      vector = set.projection?.apply(vector, setsOf(db).projected) ?? vector;
+    }
     optionsAt = vectorEnd(request, 2, dimension);
   }
   const options = new Options();
