@@ -135,6 +135,8 @@ class Script {
   private rebalance(first: Machine, id: string): Promise<void> {
     const { world } = this;
     world.heat(world.primaries);
+    // While `first` is down, its successor cannot be told from the primary of another shard.
+    const beside = this.primariesBeside(first);
     const operation: Operation = {
       name: 'rebalance',
       sides: world.primaries,
@@ -147,7 +149,7 @@ class Script {
       // These weights send the same slots to another target, and leave the share of the new shard as it is.
       rival: (random) => {
         if (random.chance(0.3)) return null;
-        const others = random.shuffle(this.primariesBeside(first));
+        const others = random.shuffle([...beside]);
         const weights = [[id, NEW_WEIGHT] as const, ...others.map(({ name }, i) => [name, i ? 0.99 : 1.02] as const)];
         return { ...operation, name: 'rebalance with other weights', work: (operator) => rebalance(operator, weights) };
       },

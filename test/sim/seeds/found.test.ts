@@ -97,6 +97,7 @@ const RUNS = [
   ['search', 792_000_747, ['durability', 'proxy', 'search']],
   ['durability', 794_002_276, ['durability', 'users', 'newcomer']],
   ['cluster', 27_615_228, ['young-cluster'], { compat: 'redis-7.0' }],
+  ['admin', 1_993_538_616],
 ];
 
 for (const run of some(RUNS, 24)) testSeed(...run);
