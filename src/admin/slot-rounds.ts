@@ -53,9 +53,15 @@ function weightsOf(survey: Survey, given: readonly Weight[], progress: Progress)
     const primary = shardPrimaryOf(survey, node);
     if (weight === 0 && primary !== node)
       progress.note(`${node.member.name} is a replica of ${primary.member.name}, so its weight 0 has no effect.`);
-    else if (isReachable(primary) && primary.line.role === 'primary')
+    else if (isReachable(primary) && primary.line.role === 'primary') {
+      const earlier = weights.get(primary.id) ?? weight;
+      if (earlier !== weight)
+        throw new Refusal(
+          `The shard of ${primary.member.name} has two weights, ${earlier} and ${weight}. ` +
+            "A replica's weight applies to its primary, so give one weight for each shard",
+        );
       for (const { id } of [primary, ...replicasOf(survey, primary)]) weights.set(id, weight);
-    else {
+    } else {
       // Redis 7.0 does not say which replica has replaced a primary.
       const problem = `${primary.member.name} is not a reachable primary`;
       const advice = 'If a replica has replaced it, give its weight to that node';

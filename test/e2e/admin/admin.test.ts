@@ -52,6 +52,10 @@ test('a local cluster grows, rebalances, fails over and shrinks without losing k
   await foreground.waitForOutput('Started node-2.');
   expect(await succeed('rebalance', '--weight', 'node-1=63')).toContain('node-1 → node-2: 256 slots (16128-16383)');
   expect(await succeed('add-node', '--replica-of', 'node-2')).toContain('as a replica of node-2');
+  expect(cli.run('rebalance', '--weight', 'node-2=2', '--weight', 'node-3=1')).toMatchObject({
+    code: 1,
+    err: expect.stringContaining('has two weights, 2 and 1'),
+  });
   const grown = cli.status();
   expect(slotCounts(grown)).toEqual([16128, 256, 0]);
   expect(grown.nodes[1]!.keys).toBeGreaterThan(0);
