@@ -10,7 +10,7 @@ const STALL_FACTOR = 1 / 2;
  * that quickly, because a replica waits at least 500 ms before its election. Under Valkey's rules a replica may not
  * wait, so this holds only for a node timeout of 300 ms or more.
  */
-const MIN_STALL_MS = 300;
+export const MIN_STALL_MS = 300;
 
 export function isStall(tickGapMs: number, nodeTimeoutMs: number): boolean {
   return tickGapMs > Math.max(nodeTimeoutMs * STALL_FACTOR, MIN_STALL_MS);

@@ -23,7 +23,7 @@
  * primary without slots may import one.
  */
 
-import { isStall } from '../../base/stall.js';
+import { isStall, MIN_STALL_MS } from '../../base/stall.js';
 import type { ClusterState, Stall } from '../cluster-state.js';
 import { ping } from '../heartbeat.js';
 import type { Millis, Node, NodeId } from '../node-table.js';
@@ -34,9 +34,6 @@ import { type Doubt, rejoinDelayMs } from './coverage.js';
 /** A busy machine can stall every second. Within this time, further stalls are logged only at the verbose level. */
 const LOG_INTERVAL_MS = 60_000;
 
-/** A longer gap between ticks means that the process did not run, even if the gap is too short to count as a stall. */
-const MAX_TICK_GAP_MS = 300;
-
 /**
  * A replica waits for news before it changes its primary (replica-migration.ts, sub-replica.ts). It reads none while it
  * does not run, so that time is left out of the delays. They cannot end before the waiting packets have been read.
@@ -44,7 +41,8 @@ const MAX_TICK_GAP_MS = 300;
 export function recordTick(state: ClusterState, now: Millis): void {
   const gapMs = state.tickedAt === NEVER ? 0 : now - state.tickedAt;
   state.tickedAt = now;
-  if (gapMs <= MAX_TICK_GAP_MS) return;
+  // A longer gap means that the process did not run, even if the node timeout is too long for it to count as a stall.
+  if (gapMs <= MIN_STALL_MS) return;
   for (const node of state.table.all()) node.orphanedAt += gapMs; // NEVER stays NEVER
   state.subReplicaAt += gapMs;
 }
