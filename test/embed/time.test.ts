@@ -155,6 +155,24 @@ describe('a long advance() of a cluster', () => {
     expect(cluster.nodes[1]!.state).toBe('fail');
   });
 
+  test.for([31_000, 60_000, DAY_MS])('lets a replica migrate to an orphaned primary in %i ms', async (ms) => {
+    const cluster = await startTestCluster({ replicas: 2, clock: 'manual' });
+    const [orphan, ...replicas] = shardOf(cluster);
+    for (const replica of replicas) replica.kill();
+    await cluster.advance(ms);
+    expect(cluster.replicasOf(orphan!)).not.toEqual([]);
+  });
+
+  test('lets a replica leave its demoted primary', async () => {
+    const cluster = await startTestCluster({ replicas: 0, clock: 'manual' });
+    const demoted = await cluster.addNode();
+    const replica = await cluster.addNode({ replicaOf: demoted });
+    const { id } = cluster.nodes[0]!;
+    await demoted.command('CLUSTER', 'REPLICATE', id);
+    await cluster.advance(60_000);
+    expect(await replica.command('CLUSTER', 'NODES')).toContain(`myself,slave ${id}`);
+  });
+
   /** What the running nodes report, without IDs, ports and the ages of links. */
   async function observe({ nodes }: Cluster): Promise<unknown[]> {
     const FIELDS =

@@ -36,15 +36,15 @@ const LOG_INTERVAL_MS = 60_000;
 
 /**
  * A replica waits for news before it changes its primary (replica-migration.ts, sub-replica.ts). It reads none while it
- * does not run, so that time is left out of the delays. They cannot end before the waiting packets have been read.
+ * does not run, so a gap between ticks counts for at most MIN_STALL_MS towards these delays. It must count for
+ * something: on a throttled machine, and while a virtual clock advances, every gap is long.
  */
 export function recordTick(state: ClusterState, now: Millis): void {
-  const gapMs = state.tickedAt === NEVER ? 0 : now - state.tickedAt;
+  const excessMs = state.tickedAt === NEVER ? 0 : now - state.tickedAt - MIN_STALL_MS;
   state.tickedAt = now;
-  // A longer gap means that the process did not run, even if the node timeout is too long for it to count as a stall.
-  if (gapMs <= MIN_STALL_MS) return;
-  for (const node of state.table.all()) node.orphanedAt += gapMs; // NEVER stays NEVER
-  state.subReplicaAt += gapMs;
+  if (excessMs <= 0) return;
+  for (const node of state.table.all()) node.orphanedAt += excessMs; // NEVER stays NEVER
+  state.subReplicaAt += excessMs;
 }
 
 export function isTickOverdue({ tickedAt, options }: Readonly<ClusterState>, now: Millis): boolean {

@@ -45,7 +45,7 @@ function withOrphan(testCase: (typeof CASES)[number]): GossipSim {
 }
 
 describe.each(CASES)('seed $seed, node timeout $nodeTimeoutMs', (testCase) => {
-  test.each([0, 4500])('it does not migrate to an orphan of %i ms whose replica has returned', (orphanedMs) => {
+  test.each([0, 4200])('it does not migrate to an orphan of %i ms whose replica has returned', (orphanedMs) => {
     const sim = withOrphan(testCase);
     sim.run(orphanedMs);
     pause(sim, 7004, PAUSE_MS, () => sim.restart(7005));
@@ -53,12 +53,19 @@ describe.each(CASES)('seed $seed, node timeout $nodeTimeoutMs', (testCase) => {
     expect([7004, 7007].map((port) => primaryOf(sim, port))).toEqual([idOf(7001), idOf(7001)]);
   });
 
-  test('it migrates when it has run for five seconds, however often it pauses', () => {
+  test('it migrates although it pauses before every tick', () => {
+    const sim = withOrphan(testCase);
+    sim.configure(7007, { allowReplicaMigration: false });
+    for (let i = 0; i < 20; i++) pause(sim, 7004, 400);
+    expect(primaryOf(sim, 7004)).toBe(idOf(7002));
+  });
+
+  test('its pauses do not restart the delay', () => {
     const sim = withOrphan(testCase);
     sim.configure(7007, { allowReplicaMigration: false });
     const primaries = [1, 2, 3].map(() => {
       pause(sim, 7004, 1200);
-      sim.run(2000);
+      sim.run(1700);
       return primaryOf(sim, 7004);
     });
     expect(primaries).toEqual([7001, 7001, 7002].map(idOf));
