@@ -48,18 +48,19 @@ export function rebalanceRound(operator: Operator, given: readonly Weight[], isD
  */
 function weightsOf(survey: Survey, given: readonly Weight[], progress: Progress): Map<string, number> {
   const weights = new Map<string, number>();
+  const typed = new Map<string, string>();
   for (const [reference, weight] of given) {
     const node = findNode(survey, reference);
     const primary = shardPrimaryOf(survey, node);
     if (weight === 0 && primary !== node)
       progress.note(`${node.member.name} is a replica of ${primary.member.name}, so its weight 0 has no effect.`);
     else if (isReachable(primary) && primary.line.role === 'primary') {
-      const earlier = weights.get(primary.id) ?? weight;
-      if (earlier !== weight)
+      if ((weights.get(primary.id) ?? weight) !== weight)
         throw new Refusal(
-          `The shard of ${primary.member.name} has two weights, ${earlier} and ${weight}. ` +
-            "A replica's weight applies to its primary, so give one weight for each shard",
+          `The weights ${typed.get(primary.id)} and ${reference}=${weight} both apply to the shard of ` +
+            `${primary.member.name}. Give one weight for each shard`,
         );
+      typed.set(primary.id, `${reference}=${weight}`);
       for (const { id } of [primary, ...replicasOf(survey, primary)]) weights.set(id, weight);
     } else {
       // Redis 7.0 does not say which replica has replaced a primary.

@@ -54,7 +54,7 @@ test('a local cluster grows, rebalances, fails over and shrinks without losing k
   expect(await succeed('add-node', '--replica-of', 'node-2')).toContain('as a replica of node-2');
   expect(cli.run('rebalance', '--weight', 'node-2=2', '--weight', 'node-3=1')).toMatchObject({
     code: 1,
-    err: expect.stringContaining('has two weights, 2 and 1'),
+    err: expect.stringContaining('node-2=2 and node-3=1 both apply to the shard of node-2'),
   });
   const grown = cli.status();
   expect(slotCounts(grown)).toEqual([16128, 256, 0]);
