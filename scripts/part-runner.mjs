@@ -126,13 +126,13 @@ function withWorkers(command, option, jobs) {
 }
 
 async function runPart(part, { cwd, logDirectory, print, limitSeconds, jobs, lanes }) {
-  const { name, workersOption, hasNoSummary } = part;
+  const { name, workersOption, maxWorkers = jobs, hasNoSummary } = part;
   const logPath = join(logDirectory, `${name}.txt`);
   const logFd = openSync(logPath, 'w');
   const startedAt = Date.now();
   const result = { passed: 0, failed: 0, cpuSeconds: 0, reports: [] };
   if (lanes === 1) print(`start  ${name.padEnd(25)} output in ${relative(cwd, logPath)}`);
-  for (const command of part.commands.map((text) => withWorkers(text, workersOption, jobs))) {
+  for (const command of part.commands.map((text) => withWorkers(text, workersOption, Math.min(jobs, maxWorkers)))) {
     const offset = statSync(logPath).size;
     const exitProblem = await runCommand(command, cwd, logFd, limitSeconds);
     result.cpuSeconds += takeCpuSeconds();
@@ -153,7 +153,8 @@ async function runPart(part, { cwd, logDirectory, print, limitSeconds, jobs, lan
 
 /**
  * Prints a line per part and then the failures. `limitSeconds` applies to each command. Parts with workers come last.
- * @param {{ name: string, commands: string[], workersOption?: string, hasNoSummary?: boolean }[]} parts
+ * @param {{ name: string, commands: string[], workersOption?: string, maxWorkers?: number,
+ *   hasNoSummary?: boolean }[]} parts
  * @param {{ cwd: string, logDirectory: string, print(line: string): void, limitSeconds: number,
  *   jobs?: number }} options
  * @returns {Promise<{ passed: number, failed: number }>}

@@ -8,7 +8,8 @@
  *   --release  only the commands that a release requires besides `.ci/run`
  *   --area     NAMES are areas: runs what `.ci/run` and a release run of their parts. `npm run test:area` passes this
  *   --build    first builds dist/ and the lab. The npm scripts pass this
- *   --jobs N   parts or workers at a time, up to 12. Default: one for each CPU core
+ *   --jobs N   parts or workers at a time, up to 12. Default: one for each CPU core, which is also the limit
+ *              for the official suite with twenty nodes
  *
  * A failing part does not stop the others. The output of each part is kept in `build/parts/<name>.txt`.
  */

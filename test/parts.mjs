@@ -22,9 +22,11 @@
  * @property {string[]} release
  * @property {string[]} long
  * @property {string} [workersOption] the option that sets its number of workers; the runner adds it to each command
+ * @property {number} [maxWorkers] limits that number
  * @property {boolean} [hasUnits] true for an official suite
  * @property {boolean} [hasNoSummary] true if the exit code is the only result
  */
+import { availableParallelism } from 'node:os';
 
 /** `ci`, `release` and `long` have one string of arguments for each run of the program. */
 function part(name, about, program, { ci = [], release = [], long = [''] } = {}) {
@@ -35,6 +37,8 @@ function part(name, about, program, { ci = [], release = [], long = [''] } = {})
 const withWorkers = (...args) => ({ ...part(...args), workersOption: '--jobs' });
 const vitest = (...args) => ({ ...part(...args), workersOption: '--maxWorkers' });
 const suite = (...args) => ({ ...withWorkers(...args), hasUnits: true });
+/** Twenty nodes can fill a core. With more workers they stall, and fail over while a unit forms its cluster. */
+const clusterSuite = (...args) => ({ ...suite(...args), maxWorkers: availableParallelism() });
 const tool = (...args) => ({ ...part(...args, { ci: [''] }), hasNoSummary: true });
 
 const VITEST = 'node_modules/vitest/vitest.mjs run';
@@ -168,7 +172,7 @@ export const PARTS = [
   }),
   suite('official-cluster-mode', 'the official suite against a one-node cluster',
     'test/conformance/official/run.mjs --cluster-mode', { release: ['--unit unit/multi,unit/keyspace,unit/pubsub'] }),
-  suite('official-runtest-cluster', 'the official cluster suite, on twenty nodes',
+  clusterSuite('official-runtest-cluster', 'the official cluster suite, on twenty nodes',
     'test/conformance/official/instances.mjs', {
     release: [''],
     long: ['--server alternate'],

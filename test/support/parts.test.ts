@@ -94,6 +94,16 @@ describe('the test suite runner', () => {
     expect([events.at(-2), counts.at(-2)]).toEqual(['+--workers 2', 1]);
   });
 
+  test.each([
+    [1, '1'],
+    [4, '2'],
+  ])('with %i jobs, a part with at most two workers gets %s', async (jobs, workers) => {
+    const cwd = directoryWith({ 'part.cjs': 'console.log(process.argv.at(-1) + " passed, 0 failed");' });
+    const parts = [{ name: 'w', commands: ['part.cjs'], workersOption: '--workers', maxWorkers: 2 }];
+    const { passed } = await runParts(parts, { cwd, logDirectory: cwd, print: () => {}, limitSeconds: 200, jobs });
+    expect(`${passed}`).toBe(workers);
+  });
+
   test.runIf(process.platform === 'linux')("a part's line has the CPU time of its descendants", async () => {
     const work = 'while (process.cpuUsage().user < 600_000) for (let i = 0; i < 1e6; i++);';
     const { output } = await run([`require('node:child_process').execFileSync(process.execPath, ['-e', '${work}'])`]);
