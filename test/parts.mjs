@@ -204,7 +204,7 @@ export const PARTS = [
     ],
     long: NEWER_PROFILES,
   }),
-  suite('profile-official-runtest-cluster', "Redis 8's cluster suite",
+  clusterSuite('profile-official-runtest-cluster', "Redis 8's cluster suite",
     'test/conformance/official/instances.mjs --profile redis-8', { release: ['--unit 16'] }),
   suite('profile-official-sentinel', 'the Sentinel suites of Valkey and Redis 8',
     'test/conformance/sentinel/suite.mjs', {
