@@ -257,6 +257,8 @@ export class ClusterState {
   subReplicaAt: Millis = NEVER;
   /** Time of the last tick. A long gap means that this process stalled. */
   tickedAt: Millis = NEVER;
+  /** When the last long gap between ticks ended. */
+  resumedAt: Millis = NEVER;
 
   constructor(
     public options: ClusterOptions,

@@ -36,15 +36,17 @@ const LOG_INTERVAL_MS = 60_000;
 
 /**
  * A replica waits for news before it changes its primary (replica-migration.ts, sub-replica.ts). It reads none while it
- * does not run, so a gap between ticks counts for at most MIN_STALL_MS towards these delays. It must count for
- * something: on a throttled machine, and while a virtual clock advances, every gap is long.
+ * does not run, so a long gap between ticks is left out of these delays. On a throttled machine, and while a virtual
+ * clock advances, every gap is long. A gap and the run before it therefore count for at least MIN_STALL_MS together.
  */
 export function recordTick(state: ClusterState, now: Millis): void {
-  const excessMs = state.tickedAt === NEVER ? 0 : now - state.tickedAt - MIN_STALL_MS;
+  const { tickedAt, resumedAt } = state;
   state.tickedAt = now;
-  if (excessMs <= 0) return;
-  for (const node of state.table.all()) node.orphanedAt += excessMs; // NEVER stays NEVER
-  state.subReplicaAt += excessMs;
+  if (tickedAt === NEVER || now - tickedAt <= MIN_STALL_MS) return;
+  state.resumedAt = now;
+  const leftOutMs = now - Math.max(tickedAt, resumedAt + MIN_STALL_MS);
+  for (const node of state.table.all()) node.orphanedAt += leftOutMs; // NEVER stays NEVER
+  state.subReplicaAt += leftOutMs;
 }
 
 export function isTickOverdue({ tickedAt, options }: Readonly<ClusterState>, now: Millis): boolean {

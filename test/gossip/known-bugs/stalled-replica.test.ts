@@ -45,7 +45,7 @@ function withOrphan(testCase: (typeof CASES)[number]): GossipSim {
 }
 
 describe.each(CASES)('seed $seed, node timeout $nodeTimeoutMs', (testCase) => {
-  test.each([0, 4200])('it does not migrate to an orphan of %i ms whose replica has returned', (orphanedMs) => {
+  test.each([0, 4500, 4700])('it does not migrate to an orphan of %i ms whose replica has returned', (orphanedMs) => {
     const sim = withOrphan(testCase);
     sim.run(orphanedMs);
     pause(sim, 7004, PAUSE_MS, () => sim.restart(7005));
@@ -65,7 +65,7 @@ describe.each(CASES)('seed $seed, node timeout $nodeTimeoutMs', (testCase) => {
     sim.configure(7007, { allowReplicaMigration: false });
     const primaries = [1, 2, 3].map(() => {
       pause(sim, 7004, 1200);
-      sim.run(1700);
+      sim.run(2000);
       return primaryOf(sim, 7004);
     });
     expect(primaries).toEqual([7001, 7001, 7002].map(idOf));
