@@ -324,6 +324,17 @@ export class RequestParser {
     return this.buf.length;
   }
 
+  /** The bytes by which the buffer has yet to grow for an argument whose length has been declared. */
+  get missingCapacity(): number {
+    const missing = this.awaitedBytes - this.buf.length;
+    return missing > 0 ? missing + TRAILING_BYTES : 0;
+  }
+
+  /** The size of the current command up to the end of the argument that is arriving, or 0. */
+  private get awaitedBytes(): number {
+    return this.bulkLen >= 0 ? this.pos - this.commandStart + this.bulkLen + 2 : 0;
+  }
+
   get idle(): boolean {
     return this.argsLeft === 0 && this.pos >= this.end && !this.kept;
   }
@@ -376,10 +387,9 @@ export class RequestParser {
    * single huge value, so that the value is copied only a few times.
    */
   capacityFor(length: number): number {
-    const start = this.commandStart;
-    const need = this.end - start + length;
+    const need = this.pendingBytes + length;
     if (need <= this.buf.length) return 0;
-    const awaited = this.bulkLen >= 0 ? this.pos - start + this.bulkLen + 2 : 0;
+    const awaited = this.awaitedBytes;
     const isOneValue = awaited >= need && this.bulkLen > awaited / 2;
     // Spare room must not select the pool's next size, or a few large requests would fill the pool.
     const size = isOneValue

@@ -151,9 +151,17 @@ export class BaseClient implements ConnectionSession, Recipient {
     this.createdAt = this.lastActiveAt = now;
   }
 
-  /** The memory that counts towards `maxmemory-clients`. */
+  /** The memory that counts towards `maxmemory` and `maxmemory-clients`. */
   get memoryBytes(): number {
     return CLIENT_BYTES + this.dynamicBytes;
+  }
+
+  /**
+   * Redis allocates the room for a large argument when it reads its length. Here the buffer grows as the bytes arrive.
+   * The rest counts towards `maxmemory-clients`, but not towards `maxmemory`, so that a length alone evicts no key.
+   */
+  get declaredBytes(): number {
+    return this.parser?.missingCapacity ?? 0;
   }
 
   /** The memory that grows with the client's activity, such as its buffers and subscriptions. */
@@ -169,7 +177,7 @@ export class BaseClient implements ConnectionSession, Recipient {
   }
 
   get inputCapacity(): number {
-    return (this.parser?.capacity ?? 0) + this.readerBytes;
+    return (this.parser?.capacity ?? 0) + this.declaredBytes + this.readerBytes;
   }
 
   /** The input that has not been parsed yet, which Redis calls the query buffer. */
@@ -185,7 +193,7 @@ export class BaseClient implements ConnectionSession, Recipient {
   /** All memory that the client holds, including what it shares with other replicas (`tot-mem` in CLIENT LIST). */
   get totalBytes(): number {
     const output = this.isPeer ? this.outputBytes + this.streamBytes : 0;
-    return this.memoryBytes + this.readerBytes + output;
+    return this.memoryBytes + this.declaredBytes + this.readerBytes + output;
   }
 
   /** True for a replica or a slot migration. Their output is counted with the backlog or the migration. */

@@ -146,7 +146,7 @@ export class ClientEviction<C extends BaseClient> {
   private count(client: C): void {
     // As in Redis, links between nodes are exempt. A large transaction from the primary would otherwise never arrive.
     if (client.fromPrimary || client.isPeer) return this.forget(client);
-    const bytes = client.memoryBytes;
+    const bytes = client.memoryBytes + client.declaredBytes;
     this.total += bytes - (this.counted.get(client) ?? 0);
     this.counted.set(client, bytes);
   }

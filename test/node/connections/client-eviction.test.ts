@@ -85,6 +85,31 @@ describe('memory counted by maxmemory-clients', () => {
     expect(client.open).toBe(false);
   });
 
+  // Redis 7.0 reports qbuf=3 and qbuf-free=499997 for the first client, and evicts the second.
+  test('an argument counts with its declared length before it has arrived', () => {
+    const server = new TestNode('maxmemory-clients 1mb');
+    const [small, large, watcher] = [server.connect(), server.connect(), server.connect()];
+    small.send(Buffer.from('*1\r\n$500000\r\nvvv'));
+    large.send(Buffer.from('*1\r\n$2000000\r\nvvv'));
+    const fieldOfSmall = (name: string) => Number(new RegExp(` ${name}=(\\d+)`).exec(watcher.cmd('CLIENT LIST'))?.[1]);
+    expect(fieldOfSmall('qbuf')).toBe(3);
+    expect(fieldOfSmall('qbuf-free')).toBeGreaterThanOrEqual(499_997);
+    expect([small.open, large.open]).toEqual([true, false]);
+    const declared = fieldOfSmall('tot-mem');
+    expect(declared).toBeGreaterThan(500_000);
+    for (let i = 0; i < 9; i++) small.send(Buffer.alloc(50_000, 'v'));
+    expect(fieldOfSmall('tot-mem')).toBe(declared);
+  });
+
+  test('a declared length evicts no key', () => {
+    const server = new TestNode('maxmemory 10mb', 'maxmemory-policy allkeys-lru');
+    const watcher = server.connect();
+    watcher.cmd('SET a 1');
+    server.connect().send(Buffer.from('*1\r\n$100000000\r\nvvv'));
+    watcher.cmd('SET b 2');
+    expect(watcher.cmd('DBSIZE')).toBe(':2\r\n');
+  });
+
   test('buffers of completed requests do not count', () => {
     const server = new TestNode('maxmemory-clients 1mb');
     const client = server.connect();
