@@ -7,7 +7,7 @@
  */
 import { compareWithRedis, CONFIG, LIMITS } from './server-pair.mjs';
 import { areClose, spanToleranceOf } from './clocks.mjs';
-import { affectsLag, withoutLag, wokeWithoutEntries } from './departures.mjs';
+import { affectsLag, readsHistory, withoutLag, wokeWithoutEntries } from './departures.mjs';
 import { Side } from './side.mjs';
 
 const SHOWN = 12;
@@ -96,7 +96,8 @@ function firstDifference(scenario, a, b) {
         return { at, what: ['listener', 'monitor'][who - scenario.clients] ?? `client ${who}`, theirs, ours };
     }
   }
-  const what = ['after', 'stream', 'aof', 'digest', 'figures', 'changes'].find(
+  const copies = scenario.steps.some(({ requests }) => requests.some(readsHistory)) ? [] : ['stream', 'aof'];
+  const what = ['after', ...copies, 'digest', 'figures', 'changes'].find(
     (name) => !same(mask(a[name]), mask(b[name]), 0),
   );
   return what === undefined ? null : { at: scenario.steps.length, what, theirs: a[what], ours: b[what] };

@@ -31,6 +31,14 @@ export function wokeWithoutEntries(text, theirs, ours) {
   return /\bBLOCK\b/i.test(text) && REMOVES_ENTRIES.test(text) && isPrefix && hasNoEntries(theirs[ours.length]);
 }
 
+/** Whether a request is an XREADGROUP with an ID, which Redis does not propagate. */
+export function readsHistory(request) {
+  const args = request.map(String);
+  if (!/^XREADGROUP$/i.test(args[0])) return false;
+  const keysAndIds = args.slice(args.findIndex((arg) => /^STREAMS$/i.test(arg)) + 1);
+  return keysAndIds.slice(keysAndIds.length / 2).some((id) => id !== '>');
+}
+
 /** Whether two replies differ only in the wording of HELP, or as docs/reference/PROFILES.md lists for the profile. */
 export function isProfileDeparture(profile, args, theirs, ours) {
   if (!Array.isArray(theirs) || !Array.isArray(ours)) return false;
