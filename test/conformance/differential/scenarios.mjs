@@ -20,7 +20,7 @@ const { values: options } = parseArgs({
     cases: { type: 'string', default: '300' },
     length: { type: 'string', default: '25' },
     seed: { type: 'string', default: '1' },
-    theme: { type: 'string', default: 'transactions,waiting,moves,changes,encodings,looks,groups,types' },
+    theme: { type: 'string', default: 'transactions,waiting,moves,changes,encodings,looks,groups,history,types' },
   },
 });
 

@@ -208,7 +208,7 @@ const SERVING = linesOf(`
 const GROUPS = linesOf(`
   XREADGROUP GROUP group consumer (COUNT count)? BLOCK 0 (NOACK)? STREAMS (stream > | stream stream > >)
   XREADGROUP GROUP group consumer BLOCK 0 STREAMS stream >
-  XREADGROUP GROUP group consumer (COUNT count)? (NOACK)? STREAMS stream (> | 0 | id)
+  XREADGROUP GROUP group consumer (COUNT count)? (NOACK)? STREAMS stream >
   XREAD (COUNT count)? BLOCK 0 STREAMS stream $
   XADD stream id element value
   XADD stream id element value
@@ -233,6 +233,12 @@ const GROUPS = linesOf(`
   SET stream x
   MULTI
   EXEC
+`);
+
+/** Scenarios with these reads have no comparable replication stream or AOF, so they are a theme of their own. */
+const HISTORY = linesOf(`
+  XREADGROUP GROUP group consumer (COUNT count)? (NOACK)? STREAMS stream 0
+  XREADGROUP GROUP group consumer (COUNT count)? (NOACK)? STREAMS stream id
 `);
 
 const OTHER_TYPES = linesOf(`
@@ -363,6 +369,7 @@ export const THEMES = {
   changes: [...WRITES, ...DATABASES],
   encodings: [...ENCODINGS, ...ENCODINGS, ...WRITES],
   groups: [...GROUPS, ...GROUPS, ...GROUPS, 'WATCH stream', 'SWAPDB 0 1', 'FLUSHALL', 'SELECT (0 | 1)'],
+  history: [...GROUPS, ...HISTORY, 'WATCH stream'],
   looks: [...LOOKS, ...LOOKS, ...WRITES],
   copies: [...COPIES, ...COPIES, ...COPIES, ...WRITES],
   types: [...OTHER_TYPES, ...OTHER_TYPES, ...OTHER_TYPES, ...OTHER_TYPES, ...WRITES],
