@@ -106,6 +106,8 @@ describe('memory counted by maxmemory-clients', () => {
     const watcher = server.connect();
     watcher.cmd('SET a 1');
     server.connect().send(Buffer.from('*1\r\n$100000000\r\nvvv'));
+    // The memory of clients is measured at most once per millisecond.
+    server.advance(10);
     watcher.cmd('SET b 2');
     expect(watcher.cmd('DBSIZE')).toBe(':2\r\n');
   });
