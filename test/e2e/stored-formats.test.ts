@@ -69,6 +69,7 @@ const FORMATS: [release: string, format: string, open: (dir: string) => unknown]
   ['9a508b05', 'a file of known failures',  openKnownFailures],
   ['f30aa85d', 'sextet.toml',               openProject],
   ['f30aa85d', 'a .halted file',            openHaltFile],
+  ['ba23e163', 'applied and seed',          openSeededProject],
 ];
 
 test.each(FORMATS)('release %s: %s', async (release, _, open) => {
@@ -260,6 +261,18 @@ function openProject(dir: string): void {
   expect(project.ok('up --detach')).not.toContain('Applying sextet.toml');
   expect(project.ok('cli get kept')).toBe('yes');
   expect(project.ok('cli config get maxmemory')).toBe('maxmemory\n67108864');
+}
+
+/** Only the record of the applied table shows that `maxmemory` came from the file, and so must go with its line. */
+function openSeededProject(dir: string): void {
+  const project = new Project();
+  project.write(textOf(`${dir}/sextet.toml`).replace(/^config = .*\n/m, ''));
+  renameSync(`${dir}/seed.redis`, `${project.path}/seed.redis`);
+  renameSync(`${dir}/data`, `${project.path}/sextet-data`);
+  project.ok('up --detach');
+  expect(project.ok('cli mget seeded kept')).toBe('yes\nyes');
+  expect(project.ok('cli config get maxmemory')).toBe('maxmemory\n0');
+  expect(project.ok('reset')).toContain('Reset to 1 key from seed.redis.');
 }
 
 async function openDevelopmentDirectory(dir: string): Promise<void> {
