@@ -168,6 +168,7 @@ describe('deliberate differences in multi-client scenarios', () => {
     ['accepts an empty RESP2 reply', BLOCKS,                      ['+OK', EMPTY],                    ['+OK'], true],
     ['accepts an empty RESP3 reply', BLOCKS,                      [['%', '$k', array()]],            [],      true],
     ['accepts a later timeout',      'XREAD BLOCK 0 XSETID k 9',  [EMPTY],                           ['*-1'], true],
+    ['rejects another reply',        BLOCKS,                      [EMPTY],                           [':1'],  false],
     ['rejects a non-empty reply',    BLOCKS,                      [array(array('$k', bulks('1-1')))], [],     false],
     ['rejects an earlier mismatch',  BLOCKS,                      ['+OK', EMPTY],                    [':1'],  false],
     ['rejects identical replies',    BLOCKS,                      [EMPTY],                           [EMPTY], false],

@@ -23,14 +23,15 @@ export function withoutLag(reply) {
 
 /**
  * Whether Redis woke a blocked XREAD or XREADGROUP with no entries, because they were already deleted or XSETID raised
- * the last ID. In sextet the client stays blocked, so the rest of the case cannot be compared, including a reply that
- * ends the wait later in the same step. `theirs` and `ours` are the replies of one client.
+ * the last ID. In sextet the client stays blocked, so the rest of the case cannot be compared. CLIENT UNBLOCK may
+ * end that wait in the same step. `theirs` and `ours` are the replies of one client.
  */
 export function wokeWithoutEntries(text, theirs, ours) {
   const hasNoEntries = (reply) => /^\["(\*",\["\*|%)","\$[^"]*",\["\*"\]\]\]?$/.test(JSON.stringify(reply));
-  const firstDifferent = theirs.find((reply, i) => JSON.stringify(reply) !== JSON.stringify(ours[i]));
+  const at = theirs.findIndex((reply, i) => JSON.stringify(reply) !== JSON.stringify(ours[i]));
+  const hasWaited = [undefined, '*-1'].includes(ours[at]);
   const hasCause = REMOVES_ENTRIES.test(text) || /\bXSETID\b/i.test(text);
-  return /\bBLOCK\b/i.test(text) && hasCause && hasNoEntries(firstDifferent);
+  return /\bBLOCK\b/i.test(text) && hasCause && hasWaited && hasNoEntries(theirs[at]);
 }
 
 /** Whether a request is an XREADGROUP with an ID, which Redis does not propagate. */
